@@ -30,7 +30,7 @@ files() { # files EXTENSION...: of the tree, not of what was built or installed 
         -type f \( "${names[@]:1}" \) -print | sed 's|^\./||' | sort
 }
 sources() { files c h | grep -v '^tests/'; }
-pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(check|history|explore|aws/dax/core))/' |
+pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(verdict/(check|history)|explore|aws/dax/core))/' |
     grep -vE '^(region/process|chaos/explore/[a-z]+)/'; }
 
 # ---- the rules; each prints file:line and what to do instead

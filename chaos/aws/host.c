@@ -9,8 +9,8 @@
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/judge/outcome.h"
 #include "chaos/live/door/door_observer.h"
+#include "chaos/verdict/judge/outcome.h"
 #include "region/api/users.h"
 
 static void tell(struct aws_region *region, enum aws_change change)

@@ -23,7 +23,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/present.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -10,7 +10,7 @@
 #include "chaos/campaign/folder.h"
 #include "chaos/campaign/present.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

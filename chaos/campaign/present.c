@@ -6,8 +6,8 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/text_output.h"
-#include "chaos/judge/measure.h"
-#include "chaos/report/facts.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/facts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/judge/outcome.h"
+#include "chaos/verdict/judge/outcome.h"
 #include "conflict/base/bytes.h"
 
 enum {

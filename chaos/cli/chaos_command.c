@@ -18,7 +18,6 @@
 #include "chaos/campaign/worker.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/live/render/render_notes.h"
-#include "chaos/report/report.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
@@ -26,6 +25,7 @@
 #include "chaos/scenario/import/import.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/search/seeds.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
 enum { REPEAT_MAX = 10000, RUNS_KEPT_DEFAULT = 20, IMPORT_BYTES_MAX = SCENARIO_FILE_MAX };

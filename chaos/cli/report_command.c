@@ -13,7 +13,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/live/render/render.h"
 #include "chaos/live/render/render_notes.h"
-#include "chaos/report/facts.h"
+#include "chaos/verdict/report/facts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/crc32c.h"
 #include "region/api/json/json.h"

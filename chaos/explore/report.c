@@ -5,7 +5,7 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/explore/report_internal.h"
-#include "chaos/report/junit.h"
+#include "chaos/verdict/report/junit.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

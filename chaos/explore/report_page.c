@@ -4,7 +4,7 @@
 
 #include "chaos/explore/report_internal.h"
 #include "chaos/explore/trace.h"
-#include "chaos/report/html/page.h"
+#include "chaos/verdict/report/html/page.h"
 #include "conflict/base/alloc.h"
 
 enum { FINDINGS_SHOWN_MAX = 200, CALLS_SHOWN_MAX = 60, LANES_MAX = 8, LABEL_LEN_MAX = 72 };

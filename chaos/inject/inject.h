@@ -17,11 +17,11 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/judge/outcome.h"
 #include "chaos/live/cluster/cluster.h"
 #include "chaos/live/door/door.h"
 #include "chaos/postgresql/stores.h"
 #include "chaos/scenario/scenario.h"
+#include "chaos/verdict/judge/outcome.h"
 #include "net/loop.h"
 
 #define INJECT_COMMAND_ID "command:" /* begins the id of a command's fault */

@@ -18,11 +18,11 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/live/render/render_notes.h"
-#include "chaos/report/report.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/scenario/random.h"
 #include "chaos/tables/load.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

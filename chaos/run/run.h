@@ -13,7 +13,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/judge/outcome.h"
+#include "chaos/verdict/judge/outcome.h"
 
 struct run_options {
     struct scenario *scenario; /* as read; faults are drawn into it */

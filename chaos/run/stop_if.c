@@ -2,9 +2,9 @@
 /* stop_if looks at the last second, ten times in it. A limit is broken when that has been so for as
  * long as the scenario asks, without a break; with nothing to look at there is none. */
 
-#include "chaos/judge/measure.h"
 #include "chaos/live/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
+#include "chaos/verdict/judge/measure.h"
 
 static bool figure_of(const struct traffic_counts *sum, uint8_t metric, double *ret)
 {

@@ -8,12 +8,11 @@
  *   enumerator, key, unit
  *   flags     BY_REGION: a limit may name a Region and a class of requests.
  *             TIMING: a broken limit is only too slow (exit code 4).
- *   form      run, keyed, bounds or live: the signature of the function (chaos/judge/measure.h).
- *             `stop_if` can limit those that are live.
- *   function  measure_of_FUNCTION in chaos/judge measures it.
- *   runs      the runs that have the figure, and the refusal for the others (metric.c).
- *   help      its description in the schema and on the page.
- *   .option   optional: the option of `report` or `drill` that limits it. */
+ *   form      run, keyed, bounds or live: the signature of the function
+ * (chaos/verdict/judge/measure.h). `stop_if` can limit those that are live. function
+ * measure_of_FUNCTION in chaos/verdict/judge measures it. runs      the runs that have the figure,
+ * and the refusal for the others (metric.c). help      its description in the schema and on the
+ * page. .option   optional: the option of `report` or `drill` that limits it. */
 
 #include <stdbool.h>
 

@@ -3,9 +3,9 @@
  * same bytes, and can be tallied and written as JSON. The bytes are also the value of each header
  * of work.h, and that row must be accepted. */
 
-#include "chaos/journal/block.h"
-#include "chaos/journal/line.h"
-#include "chaos/journal/tally.h"
+#include "chaos/verdict/journal/block.h"
+#include "chaos/verdict/journal/line.h"
+#include "chaos/verdict/journal/tally.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/journal_listed.h"

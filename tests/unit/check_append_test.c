@@ -3,7 +3,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/checkers.h"
+#include "chaos/verdict/check/checkers.h"
 
 enum { OPS = 7, ROUNDS = 30000 };
 

@@ -4,8 +4,8 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/chain.h"
-#include "chaos/history/lineage.h"
+#include "chaos/verdict/check/chain.h"
+#include "chaos/verdict/history/lineage.h"
 
 enum { OPS = 8, ROUNDS = 60000 };
 

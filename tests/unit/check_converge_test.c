@@ -3,7 +3,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/converge.h"
+#include "chaos/verdict/check/converge.h"
 
 enum { KEYS = 4, REGIONS = 3, ROUNDS = 20000 };
 

@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/history/versions.h"
+#include "chaos/verdict/history/versions.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

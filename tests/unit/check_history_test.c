@@ -4,7 +4,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/history/items.h"
+#include "chaos/verdict/history/items.h"
 
 static void test_append_and_limits(void **state)
 {

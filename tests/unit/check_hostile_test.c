@@ -5,13 +5,13 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/availability/failover.h"
-#include "chaos/check/chain.h"
-#include "chaos/check/checkers.h"
-#include "chaos/check/converge.h"
-#include "chaos/check/ledgers.h"
-#include "chaos/check/lost_by_value.h"
-#include "chaos/check/staleness.h"
+#include "chaos/verdict/check/availability/failover.h"
+#include "chaos/verdict/check/chain.h"
+#include "chaos/verdict/check/checkers.h"
+#include "chaos/verdict/check/converge.h"
+#include "chaos/verdict/check/ledgers.h"
+#include "chaos/verdict/check/lost_by_value.h"
+#include "chaos/verdict/check/staleness.h"
 
 enum { OPS = 40, ROUNDS = 4000 };
 

@@ -6,9 +6,9 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/chain.h"
-#include "chaos/check/ledgers.h"
-#include "chaos/check/lost_by_value.h"
+#include "chaos/verdict/check/chain.h"
+#include "chaos/verdict/check/ledgers.h"
+#include "chaos/verdict/check/lost_by_value.h"
 
 enum { REGIONS = 3, VALUES = 40, ROUNDS = 3000 };
 

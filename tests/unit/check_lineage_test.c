@@ -4,7 +4,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/history/lineage.h"
+#include "chaos/verdict/history/lineage.h"
 
 enum { WRITES = 30, ROUNDS = 3000 };
 

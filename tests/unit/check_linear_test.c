@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/linear.h"
+#include "chaos/verdict/check/linear.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
 

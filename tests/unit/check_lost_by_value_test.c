@@ -4,7 +4,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/lost_by_value.h"
+#include "chaos/verdict/check/lost_by_value.h"
 
 static const struct rpo_death at_50 = {50, 1}, at_25 = {25, 1};
 static const struct rpo_options fault_at_50 = {.deaths = &at_50, .death_count = 1};

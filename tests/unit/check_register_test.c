@@ -4,7 +4,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/checkers.h"
+#include "chaos/verdict/check/checkers.h"
 
 enum { OPS = 6, ROUNDS = 20000 };
 

@@ -3,8 +3,8 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/availability/rto.h"
-#include "chaos/history/items.h"
+#include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/history/items.h"
 
 #define MS UINT64_C(1000000)
 

@@ -4,7 +4,7 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/checkers.h"
+#include "chaos/verdict/check/checkers.h"
 
 enum { ELEMENTS_MAX = 70, ROUNDS = 3000 };
 

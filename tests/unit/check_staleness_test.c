@@ -7,7 +7,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/check/staleness.h"
+#include "chaos/verdict/check/staleness.h"
 
 enum { WRITES = 30, READS = 40, ROUNDS = 2000 };
 

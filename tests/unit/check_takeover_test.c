@@ -3,8 +3,8 @@
 
 #include "tests/lib/check/history_make.h"
 
-#include "chaos/check/availability/rto.h"
-#include "chaos/check/availability/takeover.h"
+#include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/check/availability/takeover.h"
 
 static const struct takeover_outage outage = {0, 100, 200};
 static struct takeover_tally tallies[8];

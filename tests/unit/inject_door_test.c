@@ -8,10 +8,10 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/line.h"
-#include "chaos/journal/reader.h"
-#include "chaos/journal/writer.h"
 #include "chaos/live/control/control.h"
+#include "chaos/verdict/journal/line.h"
+#include "chaos/verdict/journal/reader.h"
+#include "chaos/verdict/journal/writer.h"
 #include "tests/lib/inject/grounds.h"
 #include "tests/lib/net_raw.h"
 #include "tests/lib/scratch.h"

@@ -13,11 +13,11 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "chaos/journal/block.h"
-#include "chaos/journal/folder.h"
-#include "chaos/journal/line.h"
-#include "chaos/journal/reader.h"
-#include "chaos/journal/writer.h"
+#include "chaos/verdict/journal/block.h"
+#include "chaos/verdict/journal/folder.h"
+#include "chaos/verdict/journal/line.h"
+#include "chaos/verdict/journal/reader.h"
+#include "chaos/verdict/journal/writer.h"
 #include "conflict/base/alloc.h"
 #include "tests/lib/scratch.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/line.h"
+#include "chaos/verdict/journal/line.h"
 
 static void test_spellings(void **state)
 {

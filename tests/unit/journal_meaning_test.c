@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/meaning.h"
+#include "chaos/verdict/journal/meaning.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"

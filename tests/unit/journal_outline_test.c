@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/body.h"
-#include "chaos/journal/outline.h"
+#include "chaos/verdict/journal/body.h"
+#include "chaos/verdict/journal/outline.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"

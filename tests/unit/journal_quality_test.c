@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/quality.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/region_id.h"
 #include "region/api/harness/faults.h"
 

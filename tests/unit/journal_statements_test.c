@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/body.h"
-#include "chaos/journal/history.h"
-#include "chaos/journal/line.h"
-#include "chaos/journal/quality.h"
+#include "chaos/verdict/journal/body.h"
+#include "chaos/verdict/journal/history.h"
+#include "chaos/verdict/journal/line.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/journal_listed.h"

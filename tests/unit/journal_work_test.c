@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/block.h"
+#include "chaos/verdict/journal/block.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

@@ -4,7 +4,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/judge/measure.h"
+#include "chaos/verdict/judge/measure.h"
 #include "conflict/base/check.h"
 
 /* A value that an unanswered deletion may have taken, or a lost update. */

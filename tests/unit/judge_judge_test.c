@@ -6,7 +6,7 @@
 
 #include <math.h>
 
-#include "chaos/judge/measure.h"
+#include "chaos/verdict/judge/measure.h"
 
 /* Chains in both Regions that end with all equal: nothing is wrong. */
 static void make_clean(struct made *made)

@@ -9,7 +9,7 @@
 #include <cmocka.h>
 #include <string.h>
 
-#include "chaos/judge/outcome.h"
+#include "chaos/verdict/judge/outcome.h"
 
 static struct scenario scenario;
 static struct outcome outcome;

@@ -3,7 +3,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/judge/judge.h"
+#include "chaos/verdict/judge/judge.h"
 
 static void an_answer_of_the_old_owner_is_wrong(void **state)
 {

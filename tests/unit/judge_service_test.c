@@ -3,7 +3,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/judge/measure.h"
+#include "chaos/verdict/judge/measure.h"
 
 static void write_at(struct made *made, uint8_t region, uint32_t key, uint64_t ms, bool good)
 {

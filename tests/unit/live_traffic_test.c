@@ -8,8 +8,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/history/items.h"
 #include "chaos/live/cluster/traffic.h"
+#include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
 

@@ -10,9 +10,9 @@
 #include <cmocka.h>
 #include <math.h>
 
-#include "chaos/check/calls.h"
-#include "chaos/report/facts.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/check/calls.h"
+#include "chaos/verdict/report/facts.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "region/expr/expr.h"
 #include "tests/lib/report/replicas.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "tests/lib/report/program.h"
 

@@ -3,7 +3,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/report/record/saved.h"
+#include "chaos/verdict/report/record/saved.h"
 #include "conflict/base/check.h"
 
 static const char *const good[] = {

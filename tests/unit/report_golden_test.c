@@ -13,8 +13,8 @@
 #include <stdlib.h>
 
 #include "chaos/base/text/file.h"
-#include "chaos/judge/measure.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "tests/lib/report/program.h"
 

@@ -11,9 +11,9 @@
 
 #include <stdio.h>
 
-#include "chaos/judge/measure.h"
-#include "chaos/report/html/page.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/html/page.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/markup.h"
 #include "tests/lib/report/program.h"

@@ -6,8 +6,8 @@
 
 #include <jansson.h>
 
-#include "chaos/report/record/saved.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/record/saved.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/check.h"
 
 static json_t *result_of(struct made *made)

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/judge/measure.h"
+#include "chaos/verdict/judge/measure.h"
 #include "conflict/base/rng.h"
 #include "conflict/hlc.h"
 #include "tests/lib/report/replicas.h"

@@ -10,7 +10,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/report/measures.h"
+#include "chaos/verdict/report/measures.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"

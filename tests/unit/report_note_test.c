@@ -11,7 +11,7 @@
 #include <math.h>
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/report/note.h"
+#include "chaos/verdict/report/note.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -34,7 +34,8 @@ static void a_noun_follows_its_number(void **state)
     (void)state;
     assert_text(note_new(NOTE_NO_RETRY, 1u), "1 failed write had no retry.");
     assert_text(note_new(NOTE_NO_RETRY, 1200u), "1,200 failed writes had no retry.");
-    assert_text(note_new(NOTE_TORN, range(METRIC_TORN, 0, 1)), "Between 0 and 1 transaction was torn.");
+    assert_text(note_new(NOTE_TORN, range(METRIC_TORN, 0, 1)),
+                "Between 0 and 1 transaction was torn.");
     assert_text(note_new(NOTE_LOST, range(METRIC_RPO_COUNT, 2, NAN), false, note_duration(0)),
                 "at least 2 writes");
     assert_text(note_new(NOTE_BACK, json_pack("[sss]", "a", "b", "c")), "a, b and c were back");
@@ -73,7 +74,7 @@ static size_t count_arguments(const struct note_row *row)
             if (*at == '{')
                 json_object_setn(names, name, strcspn(name, ",}"), json_null());
         }
-    static const char *const taken[] = {"code", "text",   "label", "advice", "tone",  "part",
+    static const char *const taken[] = {"code",  "text",   "label", "advice", "tone",  "part",
                                         "about", "topics", "at_ns", "result", "listed"};
     for (size_t i = 0; i < array_len(taken) && row->kind != NOTE_KIND_PHRASE; i++)
         assert_null(json_object_get(names, taken[i]));
@@ -107,9 +108,9 @@ static void long_lines_are_wrapped_and_cleaned(void **state)
     for (int i = 0; i < 60; i++)
         buf_printf(&text, "%.*s ", 2 + 2 * (i % 5), "ééééé");
     json_t *notes cleanup(json_decrefp) =
-        json_pack("[{ss,ss,ss,ss,ss},{ss,ss,ss},i,{}]", "part", "figures", "tone", "warning", "label",
-                  "AWS", "text", buf_text(&text), "advice", "\x1b[2J\nBROKEN", "part", "limits",
-                  "label", "\x1b]0;\x07", "text", "kept", 7);
+        json_pack("[{ss,ss,ss,ss,ss},{ss,ss,ss},i,{}]", "part", "figures", "tone", "warning",
+                  "label", "AWS", "text", buf_text(&text), "advice", "\x1b[2J\nBROKEN", "part",
+                  "limits", "label", "\x1b]0;\x07", "text", "kept", 7);
     for (int brief = 0; brief < 2; brief++) {
         size_t columns = 0, widest = 0, letters = 0;
         buf_reset(&shown);

@@ -13,12 +13,12 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/markup.h"
 #include "tests/lib/report/program.h"
 
-#define SCHEMA "chaos/report/result.schema.json"
+#define SCHEMA "chaos/verdict/report/result.schema.json"
 
 /* ---- As much of JSON Schema as ours uses; what it does not know fails ---- */
 

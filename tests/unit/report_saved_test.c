@@ -17,8 +17,8 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#include "chaos/report/record/saved.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/record/saved.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/outcomes.h"

@@ -9,11 +9,11 @@
 
 #include <cmocka.h>
 
-#include "chaos/journal/row.h"
+#include "chaos/verdict/journal/row.h"
 #include <stdlib.h>
 
-#include "chaos/report/facts.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/facts.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "tests/lib/report/program.h"
 #include "tests/lib/report/replicas.h"

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/judge/measure.h"
+#include "chaos/verdict/judge/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/notes.h"

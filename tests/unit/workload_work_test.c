@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "chaos/check/chain.h"
-#include "chaos/check/checkers.h"
-#include "chaos/check/lost_by_value.h"
+#include "chaos/verdict/check/chain.h"
+#include "chaos/verdict/check/checkers.h"
+#include "chaos/verdict/check/lost_by_value.h"
 #include "conflict/base/check.h"
 #include "tests/lib/workload/fake.h"
 

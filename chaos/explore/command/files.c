@@ -13,7 +13,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/folder.h"
 #include "chaos/explore/report_internal.h"
-#include "chaos/report/report.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

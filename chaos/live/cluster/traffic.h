@@ -10,8 +10,8 @@
 
 #include <jansson.h>
 
-#include "chaos/check/availability/rto.h"
 #include "chaos/live/status/status.h"
+#include "chaos/verdict/check/availability/rto.h"
 
 enum {
     TRAFFIC_SECONDS_MAX = 300,

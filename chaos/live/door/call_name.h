@@ -4,7 +4,7 @@
 
 /* Names the parts of a call: by their shape for the planner, and by their key for people. */
 
-#include "chaos/journal/body.h"
+#include "chaos/verdict/journal/body.h"
 #include "conflict/base/hash.h"
 
 static inline uint64_t hash_on(uint64_t hash, struct bytes more)

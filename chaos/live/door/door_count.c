@@ -1,11 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Grades each request of the front door (chaos/journal/quality.h), and counts it in the cluster's
- * traffic. In `tidemark up` a successful request is counted without a look at its tail or body. */
+/* Grades each request of the front door (chaos/verdict/journal/quality.h), and counts it in the
+ * cluster's traffic. In `tidemark up` a successful request is counted without a look at its tail or
+ * body. */
 #include "chaos/live/door/door_record.h"
 
-#include "chaos/journal/body.h"
-#include "chaos/journal/outline.h"
-#include "chaos/journal/quality.h"
+#include "chaos/verdict/journal/body.h"
+#include "chaos/verdict/journal/outline.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/faults.h"
 #include "region/api/json/json.h"

@@ -5,10 +5,10 @@
 
 #include "chaos/live/door/door_faults.h"
 
-#include "chaos/journal/line.h"
 #include "chaos/live/door/door_internal.h"
 #include "chaos/live/door/door_regions.h"
 #include "chaos/live/stack/stacks.h"
+#include "chaos/verdict/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

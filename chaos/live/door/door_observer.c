@@ -2,8 +2,8 @@
 #include "chaos/live/door/door_observer.h"
 
 #include "chaos/base/text/region_json.h"
-#include "chaos/journal/quality.h"
 #include "chaos/live/door/door_internal.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "net/http.h"
 

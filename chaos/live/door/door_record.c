@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/live/door/door_record.h"
 
-#include "chaos/journal/body.h"
-#include "chaos/journal/meaning.h"
-#include "chaos/journal/outline.h"
-#include "chaos/journal/quality.h"
+#include "chaos/verdict/journal/body.h"
+#include "chaos/verdict/journal/meaning.h"
+#include "chaos/verdict/journal/outline.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 #include "conflict/base/plant.h"

@@ -7,9 +7,9 @@
  * health checks, get no row. Rows are counted (door_count.c) also where no journal keeps them.
  * The table loader's rows are marked, and are not counted. */
 
-#include "chaos/journal/row.h"
-#include "chaos/journal/writer.h"
 #include "chaos/live/cluster/traffic.h"
+#include "chaos/verdict/journal/row.h"
+#include "chaos/verdict/journal/writer.h"
 #include "net/client.h"
 
 struct door_counter {

@@ -5,7 +5,7 @@
 #include "chaos/live/door/door_region_trace.h"
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/journal/quality.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 
 void door_region_trace_deinit(struct door_region_trace *regions)

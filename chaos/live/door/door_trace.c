@@ -7,7 +7,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/journal/quality.h"
+#include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

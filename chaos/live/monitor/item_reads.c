@@ -3,10 +3,10 @@
 
 #include "chaos/live/monitor/item_reads.h"
 
-#include "chaos/history/items.h"
-#include "chaos/journal/line.h"
-#include "chaos/judge/judge.h"
 #include "chaos/live/cluster/region_call.h"
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/journal/line.h"
+#include "chaos/verdict/judge/judge.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/hex.h"

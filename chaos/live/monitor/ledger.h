@@ -8,8 +8,8 @@
 
 #include <stdbool.h>
 
-#include "chaos/judge/outcome.h"
 #include "chaos/live/cluster/cluster.h"
+#include "chaos/verdict/judge/outcome.h"
 #include "chaos/workload/workload.h"
 
 struct ledger_reading;

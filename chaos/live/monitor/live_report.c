@@ -16,17 +16,17 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/base/text/text.h"
-#include "chaos/journal/block.h"
-#include "chaos/journal/quality.h"
-#include "chaos/journal/reader.h"
-#include "chaos/journal/writer.h"
 #include "chaos/live/control/console.h"
 #include "chaos/live/door/door_regions.h"
 #include "chaos/live/monitor/item_reads.h"
 #include "chaos/live/monitor/ledger.h"
 #include "chaos/live/monitor/live_report_internal.h"
-#include "chaos/report/record/intake.h"
-#include "chaos/report/record/saved.h"
+#include "chaos/verdict/journal/block.h"
+#include "chaos/verdict/journal/quality.h"
+#include "chaos/verdict/journal/reader.h"
+#include "chaos/verdict/journal/writer.h"
+#include "chaos/verdict/report/record/intake.h"
+#include "chaos/verdict/report/record/saved.h"
 #include "conflict/base/alloc.h"
 
 enum {

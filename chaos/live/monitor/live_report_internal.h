@@ -47,7 +47,8 @@ struct live_report_job {
     struct outcome_loss losses[LIVE_REPORT_LOSSES_MAX];
     uint32_t loss_count;
     /* The requests that hung at the front door when the Regions were asked, and later those under
-     * way when the items had been read. These are entries of a block (chaos/journal/block.h). */
+     * way when the items had been read. These are entries of a block
+     * (chaos/verdict/journal/block.h). */
     struct buf unanswered;
     bool writes_under_way;     /* as in struct outcome */
     uint64_t zero_ns, zero_ms; /* from which the journal's lines count: the record's beginning */

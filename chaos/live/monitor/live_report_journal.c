@@ -5,10 +5,10 @@
 
 #include <inttypes.h>
 
-#include "chaos/journal/block.h"
-#include "chaos/journal/reader.h"
 #include "chaos/live/monitor/live_report_internal.h"
-#include "chaos/report/record/intake.h"
+#include "chaos/verdict/journal/block.h"
+#include "chaos/verdict/journal/reader.h"
+#include "chaos/verdict/report/record/intake.h"
 #include "conflict/base/alloc.h"
 #include "region/item/item_json.h"
 

@@ -2,7 +2,7 @@
 
 #include "chaos/live/stack/routing.h"
 
-#include "chaos/history/items.h"
+#include "chaos/verdict/history/items.h"
 
 /* If no Region is eligible, the first one is used, as by Route 53. Under `failover` the set has
  * only one Region, so that the health of a standby changes no answer. */

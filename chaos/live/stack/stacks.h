@@ -10,8 +10,8 @@
  */
 
 #include "chaos/base/os/program_supervisor.h"
-#include "chaos/history/user_log.h"
 #include "chaos/live/cluster/cluster.h"
+#include "chaos/verdict/history/user_log.h"
 #include "net/relay/relay.h"
 
 struct exec_cluster;

@@ -2,8 +2,8 @@
 /* The switch: the one port of a service's users. It gives the model of routing.h its health checks
  * and routing controls, sends each request where the model says, and logs what came of it. */
 
-#include "chaos/history/items.h"
 #include "chaos/live/stack/stacks_internal.h"
+#include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 

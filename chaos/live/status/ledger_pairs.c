@@ -3,7 +3,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
-#include "chaos/journal/line.h"
+#include "chaos/verdict/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "region/api/json/json.h"

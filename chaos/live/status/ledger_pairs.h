@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "chaos/judge/outcome.h"
+#include "chaos/verdict/judge/outcome.h"
 
 struct ledger_pairs {
     struct buf rows; /* struct final_conflict; their texts are in the outcome's arena */

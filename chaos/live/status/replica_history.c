@@ -6,8 +6,8 @@
 
 #include "chaos/live/status/replica_history.h"
 
-#include "chaos/history/items.h"
 #include "chaos/live/status/status.h"
+#include "chaos/verdict/history/items.h"
 #include "conflict/base/check.h"
 
 void replica_history_init(struct replica_history *replicas, const struct scenario *scenario)

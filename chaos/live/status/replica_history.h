@@ -24,8 +24,8 @@
 
 #include <uthash.h>
 
-#include "chaos/judge/outcome.h"
 #include "chaos/live/status/status.h"
+#include "chaos/verdict/judge/outcome.h"
 #include "conflict/version.h"
 
 enum { REPLICA_HISTORY_BYTES_MAX = 256 << 20 };

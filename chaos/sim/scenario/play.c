@@ -2,8 +2,8 @@
 /* The course of a run: the cluster of the scenario with the figures that a Region process has by
  * default, its table, phase after phase, the end, the judgement. */
 
-#include "chaos/report/report.h"
 #include "chaos/sim/scenario/play_internal.h"
+#include "chaos/verdict/report/report.h"
 
 #include <stdio.h>
 

@@ -3,8 +3,8 @@
  * clients are shown it, the ledgers, and all rows of the stores, once more after the tombstones
  * have gone. */
 
-#include "chaos/judge/measure.h"
 #include "chaos/sim/scenario/play_internal.h"
+#include "chaos/verdict/judge/measure.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"

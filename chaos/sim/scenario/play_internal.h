@@ -6,11 +6,11 @@
  * is the clients, play_request.c what they ask and are told; play_verbs.c the faults, play_links.c
  * what they do to messages; play_end.c what is looked at when all is over. */
 
-#include "chaos/judge/outcome.h"
 #include "chaos/scenario/active_faults.h"
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/scenario/play.h"
+#include "chaos/verdict/judge/outcome.h"
 #include "chaos/workload/draw.h"
 
 enum {

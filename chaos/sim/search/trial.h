@@ -9,9 +9,9 @@
 #include <stdbool.h>
 
 #include "chaos/campaign/share.h"
-#include "chaos/judge/outcome.h"
 #include "chaos/scenario/scenario.h"
 #include "chaos/sim/world.h"
+#include "chaos/verdict/judge/outcome.h"
 
 enum { TRIAL_TEXT_MAX = 512, TRIAL_DETAIL_MAX = 1 << 16 };
 

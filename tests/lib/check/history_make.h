@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "chaos/history/history.h"
-#include "chaos/history/verdict.h"
+#include "chaos/verdict/history/history.h"
+#include "chaos/verdict/history/verdict.h"
 #include "conflict/base/rng.h"
 
 enum { NO_ANSWER = 0 }; /* as a return time: the outcome is unknown */

@@ -9,9 +9,9 @@
 
 #include <stdlib.h>
 
-#include "chaos/check/availability/failover.h"
-#include "chaos/history/items.h"
-#include "chaos/history/versions.h"
+#include "chaos/verdict/check/availability/failover.h"
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/history/versions.h"
 #include "conflict/base/alloc.h"
 
 #define MS UINT64_C(1000000)

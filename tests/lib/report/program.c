@@ -3,7 +3,7 @@
 
 #include "program.h"
 
-#include "chaos/judge/measure.h"
+#include "chaos/verdict/judge/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

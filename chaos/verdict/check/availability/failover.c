@@ -1,0 +1,91 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Counts the requests, times each write by itself, and keeps the longest waits that the other parts
+ * find. A history without a failure or a fault needs only this one pass. */
+
+#include "chaos/verdict/check/availability/failover_internal.h"
+
+#include "chaos/verdict/history/items.h"
+#include "conflict/base/array.h"
+
+/* Of two equal waits, one without a doubt is told. Otherwise the earlier one is. */
+static void raise_wait(struct failover_wait *longest, const struct failover_wait *wait)
+{
+    bool sure = wait->doubt == FAILOVER_SURE, was_sure = longest->doubt == FAILOVER_SURE;
+    if (longest->kind == 0 || wait->ns > longest->ns ||
+        (wait->ns == longest->ns &&
+         (sure != was_sure ? sure : wait->from.at_ns < longest->from.at_ns)))
+        *longest = *wait;
+}
+
+static void raise_bounds(struct failover_bounds *bounds, const struct failover_wait *wait)
+{
+    raise_wait(&bounds->most, wait);
+    if (wait->doubt == FAILOVER_SURE)
+        raise_wait(&bounds->least, wait);
+}
+
+void survey_note(const struct survey *survey, struct failover_wait wait)
+{
+    wait.history = survey->history;
+    if (wait.ns == 0)
+        wait.ns = numbers_since(wait.from.at_ns, wait.to.at_ns);
+    raise_bounds(&survey->figures->time, &wait);
+    if (wait.kind == FAILOVER_OF_TABLE || wait.kind == FAILOVER_OF_PROGRAM)
+        raise_bounds(&survey->figures->standstill, &wait);
+}
+
+void survey_note_unretried(const struct survey *survey, const struct history_op *op)
+{
+    if (!failover_is_write(op) || history_is_good(op) || survey_is_waiting(survey, op))
+        return;
+    survey->unretried[op - survey->history->ops] = true;
+    survey->figures->unretried++;
+}
+
+static void time_write(const struct survey *survey, const struct history_op *op)
+{
+    struct failover_figures *figures = survey->figures;
+    figures->writes++;
+    figures->bad_writes += !history_is_good(op);
+    if (op->return_ns - op->intended_ns >= figures->time.least.ns)
+        survey_note(survey, (struct failover_wait){.kind = FAILOVER_OF_REQUEST,
+                                                   .from = survey_start_of(op),
+                                                   .to = survey_end_of(op)});
+    if (survey_is_waiting(survey, op))
+        survey_note(survey, (struct failover_wait){RTO_UNKNOWN, FAILOVER_OF_REQUEST,
+                                                   FAILOVER_WAITING, .from = survey_start_of(op)});
+    if (!survey->options->program)
+        survey_note_unretried(survey, op);
+}
+
+void failover_measure(const struct history *history, const struct failover_options *options,
+                      struct failover_figures *ret)
+{
+    bool *unretried cleanup(array_free) = xcalloc(history->count, sizeof(*unretried));
+    struct survey survey = {history, options, ret, unretried, 0};
+    uint64_t first_bad_ns = UINT64_MAX, last_bad_ns = 0;
+    *ret = (struct failover_figures){0};
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (op->table != HISTORY_TABLE_NONE && op->table >= survey.table_count)
+            survey.table_count = op->table + 1U;
+        if (!survey_counts(op))
+            continue;
+        ret->failures += !rto_was_available(op);
+        ret->waiting += survey_is_waiting(&survey, op);
+        if (!history_is_good(op)) {
+            numbers_lower(&first_bad_ns, op->intended_ns);
+            numbers_raise(&last_bad_ns, op->return_ns);
+        }
+        if (failover_is_write(op))
+            time_write(&survey, op);
+    }
+    ret->error_span_ns = numbers_since(first_bad_ns, last_bad_ns);
+    if (ret->writes == 0)
+        return;
+    units_measure(&survey);
+    if (ret->failures > 0)
+        retries_measure(&survey);
+    if (ret->failures > 0 || (options->program && options->fault_count > 0))
+        standstills_measure(&survey);
+}

@@ -1,0 +1,106 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_CHECK_AVAILABILITY_FAILOVER_H
+#define VERDICT_CHECK_AVAILABILITY_FAILOVER_H
+
+/* The failover time: the longest of four kinds of waits. docs/failover-time.md defines them, and
+ * these files have no rule that it lacks. rto.h has the other view, that of clients who stay with
+ * their Region.
+ *
+ * The front door cannot see what a program meant. So a wait may have two bounds, and each bound
+ * names the requests between which it was measured. A user can check them against the journal. */
+
+#include "chaos/verdict/check/availability/rto.h"
+
+struct failover_options {
+    bool program;                   /* false: a built-in workload, which has only waits 1 and 2 */
+    bool ongoing;                   /* the client of an UNFINISHED request still waits */
+    const struct rto_fault *faults; /* by from_ns */
+    uint32_t fault_count;
+};
+
+/* Whose wait it is. The first four have the numbers of the manual. */
+enum failover_kind {
+    FAILOVER_OF_REQUEST = 1,
+    FAILOVER_OF_TABLE,
+    FAILOVER_OF_PROGRAM,
+    FAILOVER_OF_UNIT,
+    FAILOVER_OF_UNRETRIED
+};
+
+/* Why a time counts only towards the upper bound, or why there is none. */
+enum failover_doubt {
+    FAILOVER_SURE,
+    FAILOVER_PERHAPS_RETRY,  /* range 1 */
+    FAILOVER_PERHAPS_IDLE,   /* range 2 */
+    FAILOVER_PERHAPS_OUTAGE, /* range 3 */
+    FAILOVER_NO_WRITE,       /* none has followed the beginning of wait 3 */
+    FAILOVER_WAITING,        /* a client still waits for its answer */
+    FAILOVER_CUT_OFF,        /* the wait may be older than the history; the judge finds that */
+    FAILOVER_UNJUDGED        /* a table outside workload.tables waited; likewise */
+};
+
+/* The start or the end of a request or of a stop. All zero: the wait has no end. */
+struct failover_mark {
+    uint64_t at_ns;
+    const struct history_op *op;
+    struct rto_fault stop; /* without an op */
+};
+
+struct failover_wait {
+    uint64_t ns; /* or RTO_NEVER, RTO_UNKNOWN. Of a unit it includes the time that it had waited */
+    enum failover_kind kind; /* 0: there was no wait */
+    enum failover_doubt doubt;
+    struct failover_mark from, to;
+    const struct history *history; /* that has the marks' requests */
+};
+
+struct failover_bounds {
+    struct failover_wait least, most;
+};
+
+/* Items whose last good write was in a Region that a fault then struck, and whose next write was a
+ * failure. Each waits from that write to its next good one; its longest wait counts. */
+struct failover_items {
+    uint32_t count;
+    uint32_t never;             /* of them, those that were never written again */
+    uint64_t max_ns, median_ns; /* of the others; 0 if there are none */
+    uint64_t in_vain_ns;        /* the longest time for which one of `never` was tried */
+};
+
+/* Each item of a request counts by itself. */
+struct failover_figures {
+    uint32_t writes;     /* 0: there is no failover time */
+    uint32_t bad_writes; /* of them */
+    uint32_t unretried;  /* of those */
+    uint32_t failures;   /* requests of any kind that were bad or slow */
+    uint32_t waiting;    /* of them */
+    uint64_t error_span_ns;
+    struct failover_bounds time;
+    struct failover_bounds standstill; /* of waits 2 and 3 alone */
+    struct failover_items items;
+};
+
+/* The figures borrow the history. */
+void failover_measure(const struct history *history, const struct failover_options *options,
+                      struct failover_figures *ret);
+
+static inline bool failover_is_write(const struct history_op *op)
+{
+    return !op->final && op->role != HISTORY_EVIDENCE && rto_class_of(op) == RTO_WRITE;
+}
+
+/* Whether the failover time is only the latency of the slowest write. */
+static inline bool failover_is_latency(const struct failover_figures *figures)
+{
+    const struct failover_wait *most = &figures->time.most;
+    return figures->error_span_ns == 0 && most->kind == FAILOVER_OF_REQUEST &&
+           most->doubt == FAILOVER_SURE;
+}
+
+/* Whether more than a second lies between the two moments. */
+static inline bool failover_is_pause(uint64_t from_ns, uint64_t to_ns)
+{
+    return to_ns > from_ns && to_ns - from_ns > RTO_HUNG_NS;
+}
+
+#endif

@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_CHECK_AVAILABILITY_TAKEOVER_H
+#define VERDICT_CHECK_AVAILABILITY_TAKEOVER_H
+
+/* How the writes of a home Region's items moved to other Regions in an outage, and back after it.
+ * The evidence is what each Region has counted. Where counts are missing, times are bounds. */
+
+#include "chaos/verdict/history/history.h"
+#include "conflict/home.h"
+
+/* The writes of one class that one Region took for one home. */
+struct takeover_tally {
+    const char *table;
+    uint8_t class;        /* enum home_class */
+    uint8_t region, home; /* Region indexes; HOME_NO_RULE has no home */
+    uint64_t count, first_ns, last_ns;
+    uint64_t down_ns; /* FAILOVER, SETTLING: of their outage; 0: of several old ones */
+};
+
+struct takeover_outage {
+    uint8_t home;
+    uint64_t down_ns, back_ns; /* back_ns 0: it did not end */
+};
+
+struct takeover_counts {
+    struct takeover_tally *tallies;
+    uint32_t tally_count;
+    uint64_t partial; /* bits: Regions that may have taken more writes than their tallies tell */
+};
+
+struct takeover_time {
+    bool measured;
+    uint64_t least_ns, most_ns; /* most_ns may be RTO_UNKNOWN */
+};
+
+struct takeover_times {
+    const struct takeover_tally *first; /* has the first write elsewhere; NULL: none is known */
+    uint64_t last_ns;                   /* the last write elsewhere that is no stray */
+    struct takeover_time takeover;      /* not measured if nobody tried to write in the outage */
+    struct takeover_time failback;      /* not measured without a takeover, or without a return */
+};
+
+struct takeover_times takeover_measure(const struct takeover_counts *counts,
+                                       const struct takeover_outage *outage,
+                                       const struct history *history);
+/* The first write of an item of that home, in any Region; RTO_NEVER: there is none. */
+uint64_t takeover_first_write_ns(const struct takeover_counts *counts, uint8_t home);
+
+#endif

@@ -1,0 +1,253 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Follows each item back from its last version. An answer names the version that its write
+ * replaced. In three cases no answer does, and the parent is inferred:
+ *
+ *  - The version is unnamed. Its Region held the greatest version that had come there. So the
+ *    parent is the greatest earlier one that was not lost, and did not lose in that Region. A row
+ * of the version, if one was read, tells exactly what had come there.
+ *  - The write found no row, though the item had versions. The parent is found in the same way, but
+ *    only if a deletion without a tombstone can lie between the two.
+ *  - The item has no row in the end, or was not read. The greatest version that arrived is the
+ *    last, as the last writer wins.
+ *
+ * Where the evidence allows other parents too, these are `alternative`, and so are their ancestors.
+ * Until each such branch has joined the kept line, the versions on both are doubtful. */
+
+#include "chaos/verdict/check/evidence.h"
+
+#include "conflict/base/alloc.h"
+#include "conflict/base/hex.h"
+
+/* The search for other possible parents goes no further back. All before is then doubtful. */
+enum { CANDIDATES_MAX = 1000 };
+enum { SEEN_BYTES_MAX = 16 * (VV_MAX + 1) };
+
+struct line { /* the versions of one item, ascending */
+    struct evidence *evidence;
+    struct versions_item *item;
+    struct versions_entry **at;
+    uint32_t count;
+    uint32_t open;                     /* alternatives that the walk back has not come to yet */
+    const struct versions_entry *read; /* the last kept version passed whose row was read */
+    bool unnamed_loser; /* the walk has passed a loser of the ledger whose ancestors are inferred */
+};
+
+struct heir { /* whose parent is inferred */
+    uint32_t place;
+    struct version version;      /* NONE: the end of the run */
+    uint64_t region;             /* its bit */
+    const struct vv *seen;       /* what its writer had seen; NULL: not known */
+    const struct vv *seen_later; /* what the same log had seen at a descendant; NULL: not known */
+    bool expired; /* it may be a deletion by Time to Live, which agrees with any other */
+    bool found_nothing;
+    bool past_loser; /* the search has passed a loser of the ledger, which may descend from the next
+                      */
+    bool matters;    /* it is kept, or alternative */
+};
+
+static uint32_t number_of(const struct line *line, uint32_t place)
+{
+    return (uint32_t)(line->at[place] - line->evidence->versions->at);
+}
+
+static struct evidence_mark *mark_of(const struct line *line, uint32_t place)
+{
+    return &line->evidence->marks[number_of(line, place)];
+}
+
+/* With plain wall clocks a write can lose to the version that it found. Its Region does not store
+ * it. */
+static bool was_stored(const struct line *line, uint32_t place)
+{
+    const struct versions_entry *entry = line->at[place];
+    return version_compare(line->evidence->versions->at[entry->parent].version, entry->version) < 0;
+}
+
+static void mark_alternative(struct line *line, uint32_t number)
+{
+    struct evidence_mark *mark = &line->evidence->marks[number];
+    line->open += number == 0 || !mark->alternative;
+    mark->alternative = true;
+}
+
+static bool share_log(struct version a, struct version b)
+{
+    return a.origin == b.origin && version_epoch(a.seq) == version_epoch(b.seq);
+}
+
+enum holding { HELD, PROBABLY_HELD, PERHAPS_HELD, NOT_HELD };
+
+/* Whether the heir's Region had this version when it wrote. */
+static enum holding holding_of(const struct line *line, const struct heir *heir, uint32_t place)
+{
+    const struct evidence_mark *mark = mark_of(line, place);
+    const struct version version = line->at[place]->version;
+    bool replicated = line->item->modes & VERSIONS_EVENTUAL && heir->region != 0;
+    bool same_log = share_log(version, heir->version);
+    if (!was_stored(line, place) || (same_log && version.seq >= heir->version.seq))
+        return NOT_HELD;
+    if (heir->seen != NULL && replicated && !(heir->expired && line->at[place]->deletion)) {
+        if (same_log ||
+            version.seq <= vv_in_epoch(heir->seen, version.origin, version_epoch(version.seq)))
+            return HELD;
+        if (!vv_knows(heir->seen, version.origin, version.seq))
+            return NOT_HELD;
+    }
+    if (heir->seen_later != NULL && replicated && !same_log &&
+        !(heir->expired && line->at[place]->deletion) &&
+        !vv_knows(heir->seen_later, version.origin, version.seq))
+        return NOT_HELD;
+    if (mark->arrival != EVIDENCE_ARRIVED && same_log && !heir->matters)
+        return HELD; /* both were lost */
+    if (mark->arrival == EVIDENCE_UNSURE)
+        return PERHAPS_HELD;
+    if (mark->arrival == EVIDENCE_NEVER) /* another lost Region may have had it, and built on it */
+        return replicated && line->evidence->died & ~evidence_origin(line->evidence, version)
+                   ? PERHAPS_HELD
+                   : NOT_HELD;
+    if (same_log || !replicated)
+        return HELD;
+    if (mark->lost_in & heir->region) /* a Region that began anew may have got it again */
+        return line->evidence->died & heir->region ? PERHAPS_HELD : NOT_HELD;
+    /* Had the heir not seen it, the ledger would have it or one of its descendants. */
+    bool may_have_lost = mark->in_ledger || heir->past_loser || line->unnamed_loser;
+    return may_have_lost || !line->evidence->options->conflicts_whole ? PROBABLY_HELD : HELD;
+}
+
+static bool fits(const struct line *line, const struct heir *heir, uint32_t place)
+{
+    return !heir->found_nothing || line->at[place]->deletion ||
+           versions_may_vanish(line->evidence->versions, line->item, true);
+}
+
+static uint32_t infer(struct line *line, struct heir *heir)
+{
+    uint32_t parent = 0, place = heir->place;
+    enum holding holding = NOT_HELD;
+    if (heir->found_nothing && versions_keeps_tombstones(line->evidence->versions, line->item))
+        return 0;
+    while (holding != HELD && place-- > 0) {
+        if (heir->place - place > CANDIDATES_MAX && (parent != 0 || !heir->matters))
+            break;
+        holding = holding_of(line, heir, place);
+        heir->past_loser |= mark_of(line, place)->in_ledger;
+        if (holding == NOT_HELD || !fits(line, heir, place))
+            continue;
+        if (parent == 0 && holding != PERHAPS_HELD)
+            parent = number_of(line, place);
+        else if (heir->matters)
+            mark_alternative(line, number_of(line, place));
+    }
+    if (parent != 0 && holding != HELD && heir->matters)
+        mark_alternative(line, 0);
+    const struct versions_entry *entry = &line->evidence->versions->at[parent];
+    line->item->vanished |=
+        heir->found_nothing && parent != 0 && !(entry->named && entry->deletion);
+    return parent;
+}
+
+static bool read_seen(const char *hex, struct vv *ret)
+{
+    uint8_t encoded[SEEN_BYTES_MAX] = {0};
+    struct bytes rest = bytes_make(encoded, hex == NULL ? 0 : strlen(hex) / 2);
+    return rest.len > 0 && rest.len <= sizeof(encoded) && hex_decode(bytes_text(hex), encoded) &&
+           vv_decode(&rest, ret);
+}
+
+static uint32_t infer_parent(struct line *line, uint32_t place)
+{
+    const struct versions_entry *entry = line->at[place];
+    struct vv seen, later;
+    bool has_later = !entry->named && entry->kept && line->read != NULL &&
+                     share_log(line->read->version, entry->version) &&
+                     read_seen(evidence_mark_of(line->evidence, line->read)->seen, &later);
+    bool has_seen = !entry->named && read_seen(mark_of(line, place)->seen, &seen);
+    struct heir heir = {.place = place,
+                        .version = entry->version,
+                        .region = evidence_origin(line->evidence, entry->version),
+                        .seen = has_seen ? &seen : NULL,
+                        .seen_later = has_later ? &later : NULL,
+                        .expired =
+                            entry->deletion &&
+                            versions_final_state(line->evidence->versions, line->item)->expiring,
+                        .found_nothing = entry->named,
+                        .matters = entry->kept || mark_of(line, place)->alternative};
+    return infer(line, &heir);
+}
+
+static void step_back(struct line *line, uint32_t place)
+{
+    struct versions_entry *entry = line->at[place];
+    struct evidence_mark *mark = mark_of(line, place);
+    line->open -= mark->alternative;
+    mark->doubtful =
+        entry->kept ? line->open > 0 && line->item->modes & VERSIONS_EVENTUAL : mark->alternative;
+    line->item->has_unnamed |= !entry->named;
+    line->item->has_rpo |= !entry->kept && mark->arrival != EVIDENCE_ARRIVED;
+    if (entry->parent == 0 && place > 0)
+        entry->parent = infer_parent(line, place);
+    if (entry->kept && mark->seen != NULL)
+        line->read = entry;
+    line->unnamed_loser |= !entry->named && !entry->kept && mark->in_ledger;
+    if (!was_stored(line, place))
+        return;
+    line->evidence->versions->at[entry->parent].kept |= entry->kept;
+    line->evidence->marks[entry->parent].in_ledger |= mark->in_ledger;
+    line->evidence->marks[entry->parent].shown_in |= mark->shown_in;
+    if (mark->alternative && !entry->kept)
+        mark_alternative(line, entry->parent);
+}
+
+static void trace(struct line *line)
+{
+    struct versions *versions = line->evidence->versions;
+    struct versions_item *item = line->item;
+    if (item->last == 0) {
+        item->absent = item->read;
+        item->last = infer(
+            line,
+            &(struct heir){.place = line->count, .found_nothing = item->absent, .matters = true});
+    }
+    versions->at[item->last].kept = true;
+    for (uint32_t place = line->count; place-- > 0;)
+        step_back(line, place);
+    /* A Region that lacked the version which such a write found has stored it, and built on it. */
+    for (uint32_t place = 0; place < line->count; place++)
+        if (line->at[place]->kept && !was_stored(line, place))
+            for (uint32_t i = line->at[place]->parent; i != 0 && !versions->at[i].kept;
+                 i = versions->at[i].parent)
+                versions->at[i].kept = true;
+}
+
+static int item_order(const void *a, const void *b)
+{
+    const struct versions_entry *x = *(struct versions_entry *const *)a;
+    const struct versions_entry *y = *(struct versions_entry *const *)b;
+    if (x->item != y->item)
+        return x->item < y->item ? -1 : 1;
+    return version_compare(x->version, y->version);
+}
+
+bool evidence_next_line(const struct evidence *evidence, struct evidence_line *line)
+{
+    struct versions_entry **end = evidence->sorted + evidence->versions->count - 1;
+    line->at = line->at == NULL ? evidence->sorted : line->at + line->count;
+    line->count = 0;
+    while (line->at + line->count < end && line->at[line->count]->item == line->at[0]->item)
+        line->count++;
+    return line->count > 0;
+}
+
+void evidence_mark_descent(struct evidence *evidence)
+{
+    struct versions *versions = evidence->versions;
+    evidence->sorted = xcalloc(versions->count, sizeof(struct versions_entry *));
+    for (uint32_t i = 1; i < versions->count; i++)
+        evidence->sorted[i - 1] = &versions->at[i];
+    qsort(evidence->sorted, versions->count - 1, sizeof(struct versions_entry *), item_order);
+    for (struct evidence_line line = {0}; evidence_next_line(evidence, &line);)
+        trace(&(struct line){.evidence = evidence,
+                             .item = &versions->items[line.at[0]->item],
+                             .at = line.at,
+                             .count = line.count});
+}

@@ -1,0 +1,454 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* An acknowledged write is missing if the item's last version neither is it nor descends from it.
+ * The log numbers then give the reason. Where they cannot, the ledger does: a write that reached a
+ * survivor and was overwritten there has a row, or a descendant with a row. */
+
+#include "chaos/verdict/check/lost_by_version.h"
+
+#include <inttypes.h>
+
+#include "chaos/verdict/check/evidence.h"
+#include "chaos/verdict/history/items.h"
+#include "conflict/base/array.h"
+
+/* ---- Evidence ---- */
+
+static void read_items(struct versions *versions, uint32_t table)
+{
+    const struct final_state *final = &versions->tables[table].final;
+    for (uint32_t i = 0; final->listed && i < final->item_count; i++) {
+        const struct final_item *row = &final->items[i];
+        uint32_t number = versions_find_item(versions, table, bytes_text(row->key));
+        if (number == 0)
+            continue;
+        struct versions_item *item = &versions->items[number];
+        uint32_t version = versions_get(versions, number, row->version, row->deleted);
+        if (version_compare(row->version, versions->at[item->last].version) > 0)
+            item->last = version;
+    }
+}
+
+static void read_conflicts(struct evidence *evidence)
+{
+    const struct missing_options *options = evidence->options;
+    struct versions *versions = evidence->versions;
+    for (uint32_t i = 0; i < options->conflict_count; i++) {
+        const struct final_conflict *row = &options->conflicts[i];
+        uint32_t item = versions_find_conflict(versions, row);
+        if (item == 0)
+            continue;
+        uint32_t winner = versions_get(versions, item, row->winner, row->winner_deleted);
+        uint32_t loser = versions_get(versions, item, row->loser, row->loser_deleted);
+        evidence->marks[loser].in_ledger = true;
+        evidence->marks[loser].image = row->image;
+        evidence->marks[loser].seen = row->loser_seen;
+        evidence->marks[winner].seen = row->winner_seen;
+        evidence->marks[loser].lost_in |= row->regions | evidence_origin(evidence, row->winner);
+    }
+}
+
+static uint32_t version_of(struct versions *versions, const struct item_reading *reading)
+{
+    return version_is_none(reading->version)
+               ? 0
+               : versions_get(versions, reading->item, reading->version, reading->deleted);
+}
+
+/* By item: its greatest version that the survivors are certain to have, or to get. */
+static uint32_t *find_greatest_arrived(const struct evidence *evidence)
+{
+    const struct versions_entry *entries = evidence->versions->at;
+    uint32_t *greatest = xcalloc(evidence->versions->item_count, sizeof(*greatest));
+    for (uint32_t i = 1; i < evidence->versions->count; i++)
+        if (evidence->marks[i].arrival == EVIDENCE_ARRIVED && entries[i].acked != VERSIONS_NO_OP &&
+            version_compare(entries[i].version, entries[greatest[entries[i].item]].version) > 0)
+            greatest[entries[i].item] = i;
+    return greatest;
+}
+
+/* After a fault, the members of a strong table apply their logs only when they have a leader again.
+ * So a row that is older than a write of a quorum is passed over. Other rows settle all doubt. */
+static void take_readings(struct evidence *evidence)
+{
+    struct versions *versions = evidence->versions;
+    uint32_t *greatest = find_greatest_arrived(evidence);
+    for (uint32_t i = 0; i < evidence->options->reading_count; i++) {
+        const struct item_reading *reading = &evidence->options->readings[i];
+        struct versions_item *item = &versions->items[reading->item];
+        uint32_t number = version_of(versions, reading);
+        if (versions_is_strong(versions, item) && (reading->behind || evidence->died != 0) &&
+            version_compare(reading->version, versions->at[greatest[reading->item]].version) < 0)
+            continue;
+        item->read = true;
+        item->behind = reading->behind;
+        evidence->marks[number].shown_in |= UINT64_C(1) << reading->region;
+        evidence->marks[number].seen = reading->seen;
+        if (reading->image != NULL)
+            evidence->marks[number].image = reading->image;
+        if (version_compare(reading->version, versions->at[item->last].version) > 0)
+            item->last = number;
+    }
+    free(greatest);
+    for (uint32_t i = 1; i < versions->count; i++) {
+        const struct versions_item *item = &versions->items[versions->at[i].item];
+        if (item->read && evidence_is_strong(evidence, &versions->at[i]))
+            evidence->marks[i].arrival = EVIDENCE_ARRIVED;
+    }
+}
+
+static void weigh_evidence(struct evidence *evidence)
+{
+    const struct missing_options *options = evidence->options;
+    struct versions *versions = evidence->versions;
+    versions_unjudge(versions, evidence->history);
+    for (uint32_t i = 0; i < options->death_count; i++)
+        evidence->died |= UINT64_C(1) << options->deaths[i].region;
+    for (uint32_t i = 1; i < versions->item_count; i++)
+        versions->items[i].read = versions_final_state(versions, &versions->items[i])->listed;
+    for (uint32_t i = 1; i < versions->table_count; i++)
+        read_items(versions, i);
+    for (uint32_t i = 0; i < options->reading_count; i++)
+        (void)version_of(versions, &options->readings[i]);
+    evidence->marks =
+        xcalloc(versions->count + 2 * (size_t)options->conflict_count, sizeof(*evidence->marks));
+    read_conflicts(evidence);
+    calls_init(&evidence->calls, evidence->history, versions, options->region_ids);
+    evidence_mark_arrivals(evidence);
+    take_readings(evidence);
+}
+
+/* ---- One missing write ---- */
+
+/* `version` may be NONE. */
+static enum missing_state state_of(const struct evidence *evidence, const struct history_op *op,
+                                   struct version version)
+{
+    const struct versions_item *item = &evidence->versions->items[op->key];
+    const struct versions_entry *last = &evidence->versions->at[item->last];
+    const struct final_state *final = versions_final_state(evidence->versions, item);
+    bool later = last->maker != VERSIONS_NO_OP
+                     ? evidence->ops[last->maker].invoke_ns > op->invoke_ns
+                     : version_compare(last->version, version) > 0;
+    if (final->split) /* each of its successors may have another version */
+        return MISSING_UNREAD;
+    if (final->lost) /* a Region that comes back may have any version */
+        return final->away != 0 && evidence->options->ongoing ? MISSING_UNREAD : MISSING_GONE;
+    if (evidence->options->ongoing && !item->read && !final->deleted &&
+        (final->expiring || item->unanswered_delete || evidence->versions->keys_unknown))
+        return MISSING_UNREAD;
+    if (item->last != 0 && !last->deletion && !item->absent)
+        return later ? MISSING_WRITTEN_AGAIN : MISSING_OLDER;
+    return later || item->deleted_ns > op->invoke_ns ? MISSING_DELETED_LATER : MISSING_GONE;
+}
+
+static struct missing_write describe(const struct evidence *evidence, uint32_t acked,
+                                     struct version version)
+{
+    const struct versions *versions = evidence->versions;
+    const struct history_op *op = &evidence->ops[acked];
+    const struct versions_item *item = &versions->items[op->key];
+    const struct versions_table *table = &versions->tables[item->table];
+    bool deleted = table->final.deleted && !table->final.split;
+    struct missing_write loss = {.table = versions->names[table->name].text,
+                                 .table_id = table->id,
+                                 .key = item->key,
+                                 .version = version,
+                                 .op = acked,
+                                 .state = (uint8_t)state_of(evidence, op, version),
+                                 .table_deleted = deleted && !table->retired,
+                                 .deletion = op->kind == HISTORY_DELETE};
+    loss.now = (uint8_t)(deleted ? MISSING_DELETED_LATER : loss.state);
+    return loss;
+}
+
+/* A table from the same split that is down, or lacks its key, tells no log numbers. */
+static bool has_silent_relative(const struct versions *versions, const struct versions_table *table)
+{
+    for (uint32_t i = versions->names[table->name].table; i != 0;
+         i = versions->tables[i].namesake) {
+        const struct final_state *other = &versions->tables[i].final;
+        if (other != &table->final && other->lost && other->away != 0 && other->family != NULL &&
+            table->final.family != NULL && strcmp(other->family, table->final.family) == 0)
+            return true;
+    }
+    return false;
+}
+
+static void note_fate(const struct evidence *evidence, const struct evidence_fate *fate,
+                      struct missing_write *loss)
+{
+    uint64_t acked_ns = evidence->ops[loss->op].return_ns;
+    loss->reason = fate->last.reason;
+    loss->lost_in = fate->last.region;
+    loss->lost_ns = fate->last.at_ns;
+    loss->held_by = fate->held_by;
+    loss->or_witness = fate->or_witness;
+    loss->age_ns = fate->until_ns > acked_ns ? fate->until_ns - acked_ns : 0;
+    const struct versions *versions = evidence->versions;
+    const struct versions_table *table =
+        &versions->tables[versions->items[evidence->ops[loss->op].key].table];
+    loss->doubtful |= fate->unsure || (table->final.lost && fate->held_by == 0 &&
+                                       has_silent_relative(versions, table));
+}
+
+static struct missing_write explain(const struct evidence *evidence,
+                                    const struct versions_entry *entry)
+{
+    const struct versions *versions = evidence->versions;
+    const struct versions_item *item = &versions->items[entry->item];
+    const struct evidence_mark *mark = evidence_mark_of(evidence, entry);
+    struct missing_write loss = describe(evidence, entry->acked, entry->version);
+    bool replicated = versions->tables[item->table].modes & VERSIONS_EVENTUAL;
+    bool beaten = version_compare(entry->version, versions->at[item->last].version) < 0;
+    struct evidence_fate fate;
+    bool died = evidence_find_fate(evidence, entry, &fate);
+    bool arrived = mark->arrival == EVIDENCE_UNSURE ? mark->in_ledger && beaten
+                                                    : mark->arrival == EVIDENCE_ARRIVED;
+    loss.image = mark->image;
+    loss.bytes = evidence->ops[entry->maker].bytes;
+    loss.strong = evidence_is_strong(evidence, entry);
+    loss.doubtful = mark->doubtful;
+    if (entry->kept && mark->late) {
+        loss.reason = MISSING_OVERWRITTEN;
+        loss.late = true;
+        loss.held_by = mark->undone && !loss.strong ? mark->shown_in : 0;
+    } else if (mark->shown_in != 0 && !entry->kept) {
+        loss.reason = MISSING_OVERWRITTEN;
+        loss.late = mark->late;
+        loss.held_by = mark->shown_in;
+    } else if (arrived && (mark->in_ledger || (replicated && (beaten || mark->doubtful)))) {
+        loss.reason = MISSING_OVERWRITTEN;
+        loss.late = mark->late;
+    } else if (arrived && !mark->doubtful && !(loss.strong && died)) {
+        loss.reason = MISSING_UNEXPLAINED;
+    } else if (died) {
+        note_fate(evidence, &fate, &loss);
+    } else {
+        loss.reason = MISSING_DISK;
+        loss.lost_in = history_writer(&evidence->ops[entry->acked]);
+    }
+    return loss;
+}
+
+/* Had the version reached a survivor, a row or an answer would have shown it. */
+bool evidence_explain_unseen(const struct evidence *evidence, const struct call *call,
+                             struct missing_write *ret)
+{
+    const struct history_op *op = &evidence->ops[call->acked];
+    const struct versions_item *item = &evidence->versions->items[op->key];
+    const struct final_state *final = versions_final_state(evidence->versions, item);
+    struct evidence_fate fate = {.unsure = !final->lost &&
+                                           (!item->read || item->has_unnamed || item->vanished)};
+    if (!evidence_first_death(evidence, final, UINT64_C(1) << op->region, op->invoke_ns,
+                              &fate.last))
+        return false;
+    fate.until_ns = fate.last.at_ns;
+    fate.held_by = (uint64_t)(fate.last.reason == MISSING_DOWN) << op->region;
+    fate.unsure |= fate.held_by == 0 && final->away != 0;
+    *ret = describe(evidence, call->acked, VERSION_NONE);
+    note_fate(evidence, &fate, ret);
+    return true;
+}
+
+/* ---- All ---- */
+
+static int loss_order(const void *a, const void *b)
+{
+    const struct missing_write *x = a, *y = b;
+    return numbers_order(x->op, y->op);
+}
+
+static void find_losses(const struct evidence *evidence, struct missing_writes *to,
+                        struct verdict *verdict)
+{
+    const struct history *history = evidence->history;
+    struct missing_write loss;
+    uint32_t acknowledged = 0, unanswered = 0;
+    for (uint32_t i = 1; i < evidence->versions->count; i++) {
+        const struct versions_entry *entry = &evidence->versions->at[i];
+        if (entry->acked == VERSIONS_NO_OP ||
+            !evidence_judges(evidence, &history->ops[entry->acked]))
+            continue;
+        acknowledged++;
+        if (!entry->kept || evidence->marks[i].doubtful || evidence->marks[i].undone)
+            *array_add(to->at, to->count, to->cap) = explain(evidence, entry);
+    }
+    for (uint32_t i = 0; i < evidence->calls.count; i++) {
+        const struct call *call = &evidence->calls.at[i];
+        if (!call->unseen || !evidence_judges(evidence, &history->ops[call->acked]))
+            continue;
+        acknowledged++;
+        if (evidence_explain_unseen(evidence, call, &loss))
+            *array_add(to->at, to->count, to->cap) = loss;
+    }
+    for (uint32_t i = 0; i < history->count; i++)
+        unanswered += history->ops[i].outcome == HISTORY_INFO &&
+                      history_kind_writes((enum history_kind)history->ops[i].kind);
+    verdict_figure(verdict, "acked", acknowledged);
+    verdict_figure(verdict, "info", unanswered);
+    to->acknowledged = acknowledged;
+    if (to->count > 0)
+        qsort(to->at, to->count, sizeof(loss), loss_order);
+}
+
+static void find_self_refused(const struct evidence *evidence, struct missing_writes *to)
+{
+    for (uint32_t i = evidence->calls.count; i-- > 0;) {
+        const struct call *call = &evidence->calls.at[i];
+        const struct history_op *last = &evidence->ops[call->last];
+        const struct versions_entry *made = &evidence->versions->at[call->version];
+        if (call->acked != VERSIONS_NO_OP || call->version == 0 || made->kept ||
+            last->reason != HISTORY_REASON_CONDITION || !evidence_judges(evidence, last) ||
+            (last->saw == HISTORY_SAW_VALUE ? last->value != call->version : !made->deletion))
+            continue;
+        to->self_refused++;
+        to->first_self_refused = call->last;
+    }
+}
+
+static void ask(uint32_t item, bool *asked, struct missing_writes *to)
+{
+    if (item == HISTORY_KEY_NONE || asked[item])
+        return;
+    to->questions[to->question_count++] = item;
+    asked[item] = true;
+}
+
+/* Whether a survivor that still lacks the item's last version may have a newer one, of which the
+ * journal knows nothing. Time to Live makes one only where the item had an earlier version. */
+static bool may_have_rival(const struct versions *versions, const struct versions_item *item)
+{
+    const struct final_state *final = versions_final_state(versions, item);
+    const struct versions_entry *last = &versions->at[item->last];
+    return item->last != 0 && item->modes & VERSIONS_EVENTUAL &&
+           (versions->keys_unknown || versions->has_past ||
+            (final->expiring && last->parent != 0)) &&
+           item->partition < final->log_count &&
+           last->version.seq > vv_in_epoch(&final->logs[item->partition].common,
+                                           last->version.origin, version_epoch(last->version.seq));
+}
+
+/* A try that no Region has told of may have left a version, which only its row shows. */
+static void find_questions(const struct evidence *evidence, struct missing_writes *to)
+{
+    const struct history_op *ops = evidence->ops;
+    bool *asked cleanup(array_free) = xcalloc(evidence->versions->item_count, sizeof(*asked));
+    to->questions = xcalloc(evidence->versions->item_count, sizeof(*to->questions));
+    for (uint32_t i = 0; i < to->count; i++)
+        if (to->at[i].doubtful)
+            ask(ops[to->at[i].op].key, asked, to);
+    for (uint32_t i = 0; i < to->finding_count; i++)
+        for (uint32_t j = 0; j == 0 || j < to->findings[i].count; j++)
+            ask(ops[to->findings[i].op + j].key, asked, to);
+    for (uint32_t i = 0; i < evidence->calls.count; i++)
+        if (evidence->calls.at[i].unanswered)
+            ask(ops[evidence->calls.at[i].last].key, asked, to);
+    for (uint32_t i = 0; i < to->count; i++)
+        ask(ops[to->at[i].op].key, asked, to);
+    for (uint32_t i = 1; i < evidence->versions->item_count; i++) {
+        const struct versions_item *item = &evidence->versions->items[i];
+        bool may_be_back = item->last == 0 && item->deleted_ns != 0 &&
+                           (evidence->versions->has_past || evidence->versions->keys_unknown);
+        if (may_be_back || may_have_rival(evidence->versions, item))
+            ask(i, asked, to);
+    }
+}
+
+struct sums {
+    uint64_t rpo, items, bytes, oldest_ns, overwritten, unexplained;
+    uint64_t doubtful_rpo, doubtful_overwritten, unread;
+    bool *counted; /* by item */
+};
+
+static void add_up(const struct evidence *evidence, const struct missing_write *loss,
+                   struct sums *sums)
+{
+    const struct history_op *op = &evidence->ops[loss->op];
+    if (loss->doubtful) {
+        *(missing_is_rpo(loss) ? &sums->doubtful_rpo : &sums->doubtful_overwritten) += 1;
+    } else if (!missing_is_rpo(loss)) {
+        *(loss->reason == MISSING_OVERWRITTEN ? &sums->overwritten : &sums->unexplained) += 1;
+    } else {
+        bool harmed = missing_is_untouched(loss);
+        sums->rpo++;
+        sums->bytes += loss->bytes;
+        sums->unread += loss->state == MISSING_UNREAD;
+        sums->oldest_ns = loss->age_ns > sums->oldest_ns ? loss->age_ns : sums->oldest_ns;
+        sums->items += harmed && !sums->counted[op->key];
+        sums->counted[op->key] |= harmed;
+    }
+}
+
+static void accuse(const struct evidence *evidence, const struct missing_write *loss,
+                   struct verdict *verdict)
+{
+    const struct history_op *op = &evidence->ops[loss->op];
+    bool strong = loss->strong;
+    if (loss->doubtful || loss->late ||
+        (loss->reason == MISSING_DOWN && evidence->options->ongoing) ||
+        (!strong && loss->reason != MISSING_UNEXPLAINED))
+        return;
+    if (verdict_worsen(verdict, VERDICT_WRONG, "%s: an acknowledged write is missing, %s",
+                       versions_label(evidence->history, op->table, op->key).text,
+                       strong ? "and the table is strong" : "and no fault or conflict explains it"))
+        verdict_add_op(verdict, loss->op);
+}
+
+static void conclude(const struct evidence *evidence, struct missing_writes *losses,
+                     struct verdict *verdict)
+{
+    struct sums sums = {.counted = xcalloc(evidence->versions->item_count, sizeof(bool))};
+    uint64_t twice = evidence->versions->named_twice;
+    for (uint32_t i = 0; i < losses->count; i++) {
+        add_up(evidence, &losses->at[i], &sums);
+        accuse(evidence, &losses->at[i], verdict);
+    }
+    free(sums.counted);
+    if (twice > 0)
+        verdict_worsen(verdict, VERDICT_WRONG,
+                       "%" PRIu64 " write%s got the version of another write of the same item",
+                       twice, plural(twice));
+    verdict_figure(verdict, "rpo_count", sums.rpo);
+    verdict_figure(verdict, "rpo_items", sums.items);
+    verdict_figure(verdict, "rpo_ns", sums.oldest_ns);
+    verdict_figure(verdict, "rpo_bytes", sums.bytes);
+    verdict_figure(verdict, "lost_lww", sums.overwritten);
+    verdict_figure(verdict, "lost_other", sums.unexplained);
+    verdict_figure(verdict, "unjudged", sums.doubtful_rpo + twice);
+    verdict_figure(verdict, "unjudged_lww", sums.doubtful_overwritten);
+    verdict_figure(verdict, "unjudged_items", sums.unread);
+    verdict_figure(verdict, "repeated_writes", evidence->calls.repeated);
+    verdict_conclude(verdict, evidence->history);
+}
+
+void check_lost_by_version(const struct history *history, struct versions *versions,
+                           const struct missing_options *options, struct missing_writes *ret_losses,
+                           struct verdict *ret)
+{
+    struct evidence evidence = {
+        .history = history, .ops = history->ops, .versions = versions, .options = options};
+    verdict_init(ret);
+    weigh_evidence(&evidence);
+    evidence_mark_descent(&evidence);
+    evidence_mark_order(&evidence);
+    *ret_losses = (struct missing_writes){.repeats_unknown = evidence.calls.repeats_unknown,
+                                          .first_repeated = evidence.calls.first_repeated,
+                                          .perhaps_repeated = evidence.calls.perhaps_repeated,
+                                          .replaced_by_twins = evidence.replaced_by_twins};
+    find_losses(&evidence, ret_losses, ret);
+    find_self_refused(&evidence, ret_losses);
+    evidence_find_findings(&evidence, ret_losses);
+    find_questions(&evidence, ret_losses);
+    conclude(&evidence, ret_losses, ret);
+    calls_deinit(&evidence.calls);
+    free(evidence.sorted);
+    free(evidence.marks);
+}
+
+void missing_writes_deinit(struct missing_writes *losses)
+{
+    free(losses->at);
+    free(losses->findings);
+    free(losses->questions);
+    *losses = (struct missing_writes){0};
+}

@@ -1,0 +1,45 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_JOURNAL_FOLDER_H
+#define VERDICT_JOURNAL_FOLDER_H
+
+/* The files of a journal: 0000000001.rows and so on, in one directory. Other files there are left
+ * alone. All calls wait for the disk. */
+
+#include "conflict/base/bytes.h"
+
+enum {
+    FOLDER_RING_PARTS = 8, /* a file of a ring takes at most this share of its size */
+    FOLDER_FILES_MAX = 64  /* each start of the door begins a file, so there may be small ones */
+};
+
+struct folder {
+    int fd;
+    uint64_t ring_bytes; /* the oldest files are removed to stay within it; 0: there is no ring */
+    int file;            /* that is being written; -1: none */
+    uint64_t file_bytes;
+    uint64_t first_own; /* the number of the first file that folder_append began; 0: none */
+};
+
+/* Each returns 0 or an errno. */
+int folder_open(struct folder *folder, const char *path, uint64_t ring_bytes);
+/* Appends a block whole, or not at all. */
+int folder_append(struct folder *folder, struct bytes block);
+/* Removes the files that were begun since folder_open. */
+int folder_discard(struct folder *folder);
+void folder_close(struct folder *folder);
+
+/* The newest files as they were at one moment, oldest first. They stay readable while the ring
+ * goes on. */
+struct folder_files {
+    struct folder_file {
+        int fd;
+        uint64_t size;
+    } at[FOLDER_FILES_MAX];
+    uint32_t count;
+};
+
+/* The caller closes the files also after an error. */
+int folder_files_open(struct folder_files *files, const char *path);
+void folder_files_close(struct folder_files *files);
+
+#endif

@@ -1,0 +1,464 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which checker can say something of which workload, in which mode, is one table; whatever a
+ * checker finds wrong fails a run, expected or not. Service times are measured and judged by
+ * expectations alone, since how long is too long only the scenario knows. */
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "chaos/verdict/check/checkers.h"
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+#include "conflict/base/array.h"
+#include "conflict/base/check.h"
+
+/* What the search of linear.c does in a second, about. */
+#define STEPS_A_SECOND UINT64_C(10000000)
+
+enum { CHECKS_MAX = 16 };
+
+struct judge {
+    struct outcome *outcome;
+    bool strong;
+    uint64_t (*now_ns)(void);
+    uint64_t began_ns; /* of the check that is next */
+};
+
+/* ---- Checks ---- */
+
+static uint64_t now(const struct judge *judge)
+{
+    return judge->now_ns == NULL ? 0 : judge->now_ns();
+}
+
+static struct verdict *begin(struct judge *judge, const char *name)
+{
+    struct outcome *outcome = judge->outcome;
+    check(outcome->check_count < CHECKS_MAX);
+    struct outcome_check *next = &outcome->checks[outcome->check_count++];
+    *next = (struct outcome_check){.name = name};
+    judge->began_ns = now(judge);
+    return &next->verdict;
+}
+
+static void end(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    outcome->checks[outcome->check_count - 1].took_ns = now(judge) - judge->began_ns;
+}
+
+/* The verdict is of no use: as if it had never been asked for. */
+static void drop(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    verdict_deinit(&outcome->checks[--outcome->check_count].verdict);
+}
+
+static void search(const struct outcome *outcome, bool weak_reads, struct verdict *ret)
+{
+    const struct scenario_budgets *budgets = &outcome->scenario->budgets;
+    const struct register_options options = {
+        .steps_max = budgets->checker_seconds * STEPS_A_SECOND,
+        .memory_max = budgets->checker_bytes,
+        .weak_reads = weak_reads,
+    };
+    check_register(&outcome->history, &options, ret);
+}
+
+static void judge_search(struct judge *judge)
+{
+    search(judge->outcome, false, begin(judge, "register"));
+    end(judge);
+}
+
+/* Absences do not name their writer, so with deletes the chain is blind where the search is not. */
+static void judge_chain(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    bool erases = outcome->scenario->workload.mix.erase > 0;
+    const struct chain_options options = {.eventual = !judge->strong};
+    struct verdict *verdict = begin(judge, "chain");
+    check_chain(&outcome->history, &options, &outcome->forks, verdict);
+    end(judge);
+    if (verdict->kind == VERDICT_UNKNOWN && judge->strong && erases)
+        drop(judge);
+    if (judge->strong && erases)
+        judge_search(judge);
+}
+
+static void judge_workload(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    const struct history *history = &outcome->history;
+    switch ((enum scenario_workload_kind)outcome->scenario->workload.kind) {
+    case SCENARIO_SWAP_REGISTER:
+    case SCENARIO_LWW_CONFLICT:
+        judge_chain(judge);
+        return;
+    case SCENARIO_CAS_REGISTER:
+        if (judge->strong)
+            judge_search(judge);
+        else
+            judge_chain(judge);
+        return;
+    case SCENARIO_COUNTER:
+        check_counter(history, &(struct counter_options){.eventual = !judge->strong},
+                      begin(judge, "counter"));
+        end(judge);
+        return;
+    case SCENARIO_APPEND:
+        check_append(history, &(struct append_options){.eventual = !judge->strong},
+                     begin(judge, "append"));
+        end(judge);
+        return;
+    case SCENARIO_SET:
+        check_set(history,
+                  &(struct set_options){.linearizable = judge->strong,
+                                        .allow_lost = measure_lost(outcome) != 0},
+                  begin(judge, "set"));
+        end(judge);
+        return;
+    case SCENARIO_EXEC:
+        judge_journal(outcome, begin(judge, "journal"));
+        end(judge);
+        return;
+    case SCENARIO_YCSB_A:
+    case SCENARIO_YCSB_B:
+    case SCENARIO_YCSB_F:
+    case SCENARIO_WORKLOAD_COUNT:
+        return;
+    }
+    unreachable();
+}
+
+static void judge_fates(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    if (outcome->gone_regions == 0 && outcome->table_count == 0 && outcome->tables_unmet == NULL)
+        return;
+    judge_tables(outcome, begin(judge, "tables"));
+    end(judge);
+}
+
+static bool has_values(const struct outcome *outcome) /* that are unique and name their writer */
+{
+    uint8_t kind = outcome->scenario->workload.kind;
+    return kind == SCENARIO_SWAP_REGISTER || kind == SCENARIO_CAS_REGISTER ||
+           kind == SCENARIO_LWW_CONFLICT;
+}
+
+/* Clients and Regions count alike, but for what was durable in the Region that died before it could
+ * acknowledge it: of that, clients know that they do not know. */
+static void judge_recount(struct judge *judge, const struct rpo_options *options)
+{
+    const struct outcome *outcome = judge->outcome;
+    const struct outcome_check *rpo = measure_check(outcome, "rpo");
+    uint64_t own = outcome->region_rpo_count, open = outcome->missing.replaced_by_twins;
+    if (own == UINT64_MAX || rpo == NULL || rpo->verdict.kind != VERDICT_OK)
+        return;
+    uint64_t count = verdict_get(&rpo->verdict, "rpo_count");
+    /* Any Region may have forwarded an unanswered write to the one that was lost. */
+    bool forwards = options->death_count > 0 && (history_has_forwards(&outcome->history) ||
+                                                 measure_home_writes(outcome, HOME_FORWARDED) > 0);
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        uint8_t writer = forwards ? options->deaths[0].region : op->region;
+        open += op->outcome == HISTORY_INFO && rpo_was_lost_since(options, writer, op->invoke_ns);
+    }
+    struct verdict *verdict = begin(judge, "recount");
+    verdict_init(verdict);
+    verdict_figure(verdict, "regions_count", own);
+    verdict_figure(verdict, "clients_count", count);
+    verdict_figure(verdict, "clients_unknown", open);
+    /* Values do not show every lost deletion: one absence looks like another. */
+    bool blind = !outcome->has_journal && outcome->scenario->workload.mix.erase > 0;
+    if (own < count || own > count + open)
+        verdict_worsen(verdict, blind && own > count ? VERDICT_UNKNOWN : VERDICT_WRONG,
+                       "the Regions' own logs tell of %" PRIu64
+                       " lost writes, the clients of %" PRIu64 " and of %" PRIu64
+                       " that they do not know",
+                       own, count, open);
+    verdict_conclude(verdict, &outcome->history);
+    end(judge);
+}
+
+/* What went down with a Region is the RPO's, and no lost update besides. */
+static void part_forks(struct outcome *outcome)
+{
+    struct chain_forks *forks = &outcome->forks;
+    bool *gone cleanup(array_free) = xcalloc(outcome->history.count + 1, sizeof(*gone));
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < outcome->losses.count; i++)
+        gone[outcome->losses.at[i].op] = outcome->losses.at[i].class == RPO_UNREPLICATED;
+    for (uint32_t i = 0; i < forks->count; i++)
+        if (!gone[forks->at[i].loser])
+            forks->at[kept++] = forks->at[i];
+    forks->count = kept;
+}
+
+static void judge_losses(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    uint8_t kind = outcome->scenario->workload.kind;
+    if (has_values(outcome) || kind == SCENARIO_SET || kind == SCENARIO_APPEND) {
+        struct rpo_options options = measure_deaths(outcome, &outcome->arena);
+        options.rows = outcome->ledger;
+        options.row_count = outcome->ledger_count;
+        options.strong = judge->strong;
+        options.all_gone = measure_all_gone(outcome);
+        check_lost_by_value(&outcome->history, &options, &outcome->losses, begin(judge, "rpo"));
+        end(judge);
+        judge_recount(judge, &options);
+        part_forks(outcome);
+    }
+    if (!judge->strong && has_values(outcome) && !measure_all_gone(outcome)) {
+        const struct ledgers_options options = {.rows = outcome->ledger,
+                                                .row_count = outcome->ledger_count,
+                                                .dead_regions = measure_lost(outcome)};
+        check_ledgers(&outcome->history, &options, begin(judge, "ledgers"));
+        end(judge);
+    }
+}
+
+static bool try_check(struct judge *judge, const char *name,
+                      bool (*checker)(struct outcome *outcome, struct verdict *ret))
+{
+    bool judged = checker(judge->outcome, begin(judge, name));
+    if (judged)
+        end(judge);
+    else
+        drop(judge);
+    return judged;
+}
+
+static void judge_program(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    if (!try_check(judge, "rpo", judge_program_losses))
+        return;
+    if (judge_program_saw_all(outcome)) {
+        const struct rpo_options options = measure_deaths(outcome, &outcome->arena);
+        judge_recount(judge, &options);
+    }
+    (void)try_check(judge, "chain", judge_program_order);
+    (void)try_check(judge, "ledgers", judge_program_ledger);
+    (void)try_check(judge, "staleness", judge_program_reads);
+}
+
+static void judge_copies(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    if (outcome->scan_count < 2)
+        return;
+    struct converge_table *tables =
+        arena_array(&outcome->arena, struct converge_table, outcome->table_count + 1);
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        tables[i] = (struct converge_table){outcome_table_text(outcome, &outcome->tables[i]),
+                                            outcome->tables[i].regions};
+    const struct converge_options options = {.tables = tables,
+                                             .table_count = outcome->table_count,
+                                             .omitted = outcome->omitted,
+                                             .scans = outcome->scans,
+                                             .scan_count = outcome->scan_count,
+                                             .rescans = outcome->rescans,
+                                             .rescan_count = outcome->rescan_count};
+    /* Only the values of built-in workloads are looked up in the history. */
+    check_converge(outcome->has_journal ? &(struct history){0} : &outcome->history, &options,
+                   begin(judge, "converge"));
+    end(judge);
+}
+
+static void judge_reads(struct judge *judge)
+{
+    struct outcome *outcome = judge->outcome;
+    const struct staleness_options options = {.strong_fresh = judge->strong};
+    if (!has_values(outcome))
+        return;
+    check_staleness(&outcome->history, &options, &outcome->staleness, begin(judge, "staleness"));
+    end(judge);
+}
+
+/* ---- Measured, and not judged but by expectations ---- */
+
+/* In eventual mode no order is promised, so none is judged; whoever expects one, or none, is told.
+ * UNKNOWN: nobody can tell. */
+static enum verdict_kind order_of(const struct outcome *outcome)
+{
+    const char *name = measure_order_check(outcome->scenario);
+    const struct history *history = &outcome->history;
+    struct verdict verdict;
+    if (name == NULL)
+        return VERDICT_UNKNOWN;
+    if (strcmp(name, "register") == 0)
+        search(outcome, true, &verdict);
+    else if (strcmp(name, "chain") == 0)
+        check_chain(history, &(struct chain_options){.weak_reads = true}, NULL, &verdict);
+    else if (strcmp(name, "counter") == 0)
+        check_counter(history, &(struct counter_options){0}, &verdict);
+    else if (strcmp(name, "append") == 0)
+        check_append(history, &(struct append_options){.weak_reads = true}, &verdict);
+    else
+        check_set(history, &(struct set_options){.linearizable = true}, &verdict);
+    enum verdict_kind kind = verdict.kind;
+    verdict_deinit(&verdict);
+    return kind;
+}
+
+/* Whether the limit holds, or not, whatever the number is in truth. */
+static bool is_decided(const struct outcome *outcome, const struct outcome_expect *found)
+{
+    enum { POLLING_NS = 500000000 }; /* a run may need so long to see that the Regions are equal */
+    const struct scenario_expect *expect = found->expect;
+    double doubt = measure_doubt(outcome, (enum scenario_metric)expect->metric);
+    double low = found->actual, high = low + doubt;
+    if (expect->metric == METRIC_CONVERGE && measure_converge_is_bound(outcome))
+        low = 0;
+    else if (expect->metric == METRIC_CONVERGE && outcome_is_program(outcome))
+        low = low > POLLING_NS ? low - POLLING_NS : 0;
+    else if (doubt <= 0)
+        return true;
+    bool holds = scenario_expect_holds(expect, low);
+    bool within = expect->limit >= low && expect->limit <= high;
+    return scenario_expect_holds(expect, high) == holds &&
+           (!within || scenario_expect_holds(expect, expect->limit) == holds);
+}
+
+enum judge_gap judge_find_gap(const struct outcome *outcome)
+{
+    double count;
+    if (outcome->tally.has_gap || outcome->shortened)
+        return outcome->tally.has_gap ? JUDGE_GAP_JOURNAL : JUDGE_GAP_FORGOTTEN;
+    if (outcome_has_event(outcome, OUTCOME_UNREADABLE))
+        return JUDGE_GAP_UNREADABLE;
+    if (measure_doubt(outcome, METRIC_MISSING) > 0)
+        return JUDGE_GAP_DOUBTFUL;
+    if (outcome->direct_writes > 0)
+        return JUDGE_GAP_DIRECT;
+    if (outcome->missing.count == 0 && outcome_find_emptied(outcome) != NULL)
+        return JUDGE_GAP_EMPTIED;
+    return measure_any_write(outcome) && !measure_data(outcome, METRIC_RPO_COUNT, &count)
+               ? JUDGE_GAP_UNCOUNTED
+               : JUDGE_COMPLETE;
+}
+
+bool judge_is_incomplete(const struct outcome *outcome)
+{
+    return outcome->ongoing && judge_find_gap(outcome) != JUDGE_COMPLETE;
+}
+
+static void measure(struct outcome *outcome, struct outcome_expect *expect)
+{
+    bool strong = outcome->scenario->cluster.mode == SCENARIO_STRONG;
+    const struct measure_bounds bounds = measure_bounds(outcome, expect->expect);
+    if (bounds.measured) {
+        expect->known = measure_decides(bounds, expect->expect, &expect->actual);
+    } else if (expect->expect->metric == METRIC_LINEARIZABLE && !strong &&
+               !outcome_is_program(outcome)) {
+        enum verdict_kind order = order_of(outcome);
+        expect->known = order != VERDICT_UNKNOWN;
+        expect->actual = order == VERDICT_OK;
+    } else {
+        expect->known =
+            measure_expect(outcome, expect->expect, &expect->actual) && is_decided(outcome, expect);
+    }
+    expect->holds = expect->known && scenario_expect_holds(expect->expect, expect->actual);
+    if (expect->holds && judge_is_incomplete(outcome) &&
+        scenario_metric_info(expect->expect->metric)->unit != METRIC_UNIT_TIME)
+        expect->known = expect->holds = false;
+}
+
+static void measure_expects(struct outcome *outcome)
+{
+    const struct scenario_expects *expects = &outcome->scenario->expect;
+    outcome->expects = arena_array(&outcome->arena, struct outcome_expect, expects->count + 1);
+    for (uint32_t i = 0; i < expects->count; i++) {
+        struct outcome_expect *expect = &outcome->expects[outcome->expect_count++];
+        expect->expect = &expects->at[i];
+        measure(outcome, expect);
+    }
+}
+
+/* ---- What it comes to ---- */
+
+/* A fault that was drawn may hit nothing: it may come in the way of another. */
+static bool is_excused(const struct outcome *outcome, const struct outcome_fault *fault)
+{
+    const struct scenario_fault *asked = scenario_find_fault(outcome->scenario, fault->id);
+    return asked != NULL && asked->drawn;
+}
+
+const struct outcome_fault *judge_dud(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->fault_count; i++) {
+        const struct outcome_fault *fault = &outcome->faults[i];
+        if ((fault->refused || !fault->effective) && !is_excused(outcome, fault))
+            return fault;
+    }
+    return NULL;
+}
+
+const struct outcome_check *judge_first_check(const struct outcome *outcome, enum verdict_kind kind)
+{
+    for (uint32_t i = 0; i < outcome->check_count; i++)
+        if (outcome->checks[i].verdict.kind == kind)
+            return &outcome->checks[i];
+    return NULL;
+}
+
+const struct outcome_check *judge_disagreement(const struct outcome *outcome)
+{
+    const struct outcome_check *found = measure_check(outcome, "recount");
+    return outcome->has_journal && found != NULL && found->verdict.kind == VERDICT_WRONG ? found
+                                                                                         : NULL;
+}
+
+enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found)
+{
+    return !found->known                               ? OUTCOME_UNKNOWN
+           : found->holds                              ? OUTCOME_PASS
+           : measure_is_timing(outcome, found->expect) ? OUTCOME_SLOW
+                                                       : OUTCOME_WRONG;
+}
+
+static enum outcome_exit exit_of(const struct outcome *outcome)
+{
+    bool wrong = judge_first_check(outcome, VERDICT_WRONG) != NULL;
+    bool unknown =
+        judge_first_check(outcome, VERDICT_UNKNOWN) != NULL || judge_is_incomplete(outcome);
+    bool slow = outcome->stopped != NULL;
+    if (outcome->harness != NULL || judge_disagreement(outcome) != NULL ||
+        judge_dud(outcome) != NULL)
+        return OUTCOME_HARNESS;
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        enum outcome_exit own = judge_limit(outcome, &outcome->expects[i]);
+        wrong |= own == OUTCOME_WRONG;
+        unknown |= own == OUTCOME_UNKNOWN;
+        slow |= own == OUTCOME_SLOW;
+    }
+    for (uint32_t i = 0; i < outcome->phase_count; i++)
+        slow = slow || outcome->phases[i].timed_out;
+    return wrong ? OUTCOME_WRONG : unknown ? OUTCOME_UNKNOWN : slow ? OUTCOME_SLOW : OUTCOME_PASS;
+}
+
+void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void))
+{
+    check(outcome->checks == NULL);
+    struct judge judge = {.outcome = outcome,
+                          .strong = outcome->scenario->cluster.mode == SCENARIO_STRONG,
+                          .now_ns = now_ns};
+    outcome->checks = arena_array(&outcome->arena, struct outcome_check, CHECKS_MAX);
+    (void)try_check(&judge, "owners", judge_owners);
+    judge_fates(&judge);
+    judge_workload(&judge);
+    judge_losses(&judge);
+    judge_program(&judge);
+    judge_copies(&judge);
+    judge_reads(&judge);
+    (void)try_check(&judge, "homes", judge_homes);
+    measure_service(outcome);
+    measure_homes(outcome);
+    measure_users(outcome);
+    measure_expects(outcome);
+    outcome->exit = exit_of(outcome);
+}

@@ -1,0 +1,67 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_JUDGE_JUDGE_H
+#define VERDICT_JUDGE_JUDGE_H
+
+/* The parts of the judge, and what reports ask it about a verdict. */
+
+#include <stdbool.h>
+
+#include "chaos/verdict/judge/outcome.h"
+
+/* The first fault that fails the run because it did nothing; NULL: there is none. */
+const struct outcome_fault *judge_dud(const struct outcome *outcome);
+/* The first check with this verdict; or NULL. */
+const struct outcome_check *judge_first_check(const struct outcome *outcome,
+                                              enum verdict_kind kind);
+/* What a limit alone makes of the run. */
+enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found);
+
+/* Why `outcome->missing` may not be exactly the writes that are missing. Without any acknowledged
+ * write the empty list is exact, although the RPO is unknown. */
+enum judge_gap {
+    JUDGE_COMPLETE,
+    JUDGE_GAP_JOURNAL,
+    JUDGE_GAP_FORGOTTEN,
+    JUDGE_GAP_UNREADABLE,
+    JUDGE_GAP_DOUBTFUL,
+    JUDGE_GAP_DIRECT,
+    JUDGE_GAP_EMPTIED,
+    JUDGE_GAP_UNCOUNTED
+};
+enum judge_gap judge_find_gap(const struct outcome *outcome);
+/* A live report with such a gap cannot pass, and its counts are only lower bounds. */
+bool judge_is_incomplete(const struct outcome *outcome);
+
+/* judge_tables.c: whether every table is where it must be. */
+void judge_tables(struct outcome *outcome, struct verdict *ret);
+
+/* judge_owners.c. False: no Region has a spare. */
+bool judge_owners(struct outcome *outcome, struct verdict *ret);
+
+/* judge_homes.c. False: the scenario has no home rules. */
+bool judge_homes(struct outcome *outcome, struct verdict *ret);
+/* The homes that a phase has waited for in vain, as bits. */
+uint64_t judge_unwritten_homes(const struct outcome *outcome);
+
+/* judge_journal.c, for a workload that is a program. */
+void judge_journal(const struct outcome *outcome, struct verdict *ret);
+/* Whether the run is unknown because no write of the program is known to be acknowledged. */
+bool judge_saw_no_write(const struct outcome *outcome);
+/* False: the journal is whole and has no acknowledged write, and none went past the front door. */
+bool judge_may_have_written(const struct outcome *outcome);
+/* Whether the Regions have writes that no request at the front door explains. */
+bool judge_bypassed_door(const struct outcome *outcome);
+
+/* judge_program.c: a first judgement, for its questions. It leaves the outcome's results alone. */
+void judge_program_survey(struct outcome *outcome, struct missing_writes *ret);
+/* The others need what judge_program_losses has found. */
+bool judge_program_losses(struct outcome *outcome, struct verdict *ret);
+bool judge_program_order(struct outcome *outcome, struct verdict *ret);
+bool judge_program_reads(struct outcome *outcome, struct verdict *ret);
+bool judge_program_ledger(struct outcome *outcome, struct verdict *ret);
+/* Whether every write in the Regions' logs is in the history, and none is in doubt. */
+bool judge_program_saw_all(const struct outcome *outcome);
+/* The check that shows two of our own counts to disagree about a program; NULL: they agree. */
+const struct outcome_check *judge_disagreement(const struct outcome *outcome);
+
+#endif

@@ -1,0 +1,71 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A program that wrote nothing has shown nothing, so its run is unknown and not a pass. */
+
+#include <inttypes.h>
+
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+#include "conflict/base/alloc.h"
+
+/* Whether the scenario has a limit of `writes`, and all such limits allow 0. */
+static bool allows_no_write(const struct scenario *scenario)
+{
+    bool limited = false;
+    for (uint32_t i = 0; i < scenario->expect.count; i++) {
+        const struct scenario_expect *expect = &scenario->expect.at[i];
+        if (expect->metric == METRIC_WRITES && !scenario_expect_holds(expect, 0))
+            return false;
+        limited |= expect->metric == METRIC_WRITES;
+    }
+    return limited;
+}
+
+bool judge_saw_no_write(const struct outcome *outcome)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    if (!outcome_is_program(outcome) || tally->promised > 0)
+        return false;
+    bool all_refused = tally->requests > 0 && tally->good == 0;
+    return !outcome->has_journal || all_refused || !allows_no_write(outcome->scenario);
+}
+
+/* Strong tables have no log numbers, but their items are evidence too. After a load, neither
+ * tells who wrote. */
+static bool regions_took_writes(const struct outcome *outcome)
+{
+    if (outcome->tally.loaded)
+        return outcome->direct_writes > 0;
+    for (uint32_t i = 0; i < outcome->scan_count; i++)
+        if (outcome->scans[i].count > 0)
+            return true;
+    return outcome->omitted.items > 0 || outcome->logged_writes > 0 ||
+           (outcome->region_rpo_count > 0 && outcome->region_rpo_count != UINT64_MAX);
+}
+
+bool judge_bypassed_door(const struct outcome *outcome)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    return tally->doubtful == 0 && tally->left_out == 0 && regions_took_writes(outcome);
+}
+
+bool judge_may_have_written(const struct outcome *outcome)
+{
+    return outcome->tally.promised > 0 || !outcome->has_journal || outcome->tally.has_gap ||
+           outcome->direct_writes > 0 || judge_bypassed_door(outcome);
+}
+
+void judge_journal(const struct outcome *outcome, struct verdict *ret)
+{
+    const struct journal_tally *tally = &outcome->tally;
+    verdict_init(ret);
+    if (outcome->has_journal && !tally->has_gap) {
+        verdict_figure(ret, "requests", tally->requests);
+        verdict_figure(ret, "good_requests", tally->good);
+        verdict_figure(ret, "writes", tally->promised);
+    }
+    if (!outcome->has_journal || tally->has_gap)
+        verdict_worsen(ret, VERDICT_UNKNOWN, "not all requests of the program are known");
+    else if (judge_saw_no_write(outcome))
+        verdict_worsen(ret, VERDICT_UNKNOWN, "the front door acknowledged no write");
+    verdict_conclude(ret, &outcome->history);
+}

@@ -1,0 +1,133 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_JUDGE_MEASURE_H
+#define VERDICT_JUDGE_MEASURE_H
+
+/* Measures the metrics of chaos/scenario/metric.h. Rates and latencies come from the history and
+ * the samples, also while a run goes on. The other figures come from the checkers. Times are in ns,
+ * INFINITY is never, and a truth is 0 or 1. */
+
+#include <stdbool.h>
+
+#include "chaos/base/text/text_output.h"
+#include "chaos/verdict/judge/outcome.h"
+
+struct measure_span {
+    uint64_t from_ns, to_ns; /* of operations that were over, and samples taken, in [from, to) */
+};
+
+/* A time without service. Both bounds may be RTO_NEVER, the upper one also RTO_UNKNOWN. */
+struct measure_bounds {
+    bool measured; /* false also for a metric that is no such time */
+    uint64_t least_ns, most_ns;
+};
+
+/* The four forms of a metric's function. False: the figure is unknown. */
+/* One value for the whole run. */
+typedef bool measure_run_fn(const struct outcome *outcome, double *ret);
+/* The value depends on the limit's key, Region or class. */
+typedef bool measure_keyed_fn(const struct outcome *outcome, const struct scenario_expect *expect,
+                              double *ret);
+/* Widens `bounds`, which are zeroed at first. */
+typedef void measure_bounds_fn(const struct outcome *outcome, const struct scenario_expect *expect,
+                               struct measure_bounds *bounds);
+/* Over a span, in the limit's Region. Of several Regions the worst counts, but throughput adds up.
+ */
+typedef bool measure_live_fn(const struct outcome *outcome, const struct scenario_expect *expect,
+                             struct measure_span span, double *ret);
+
+#define METRIC(enumerator, name, unit, flags, form, function, ...)                                 \
+    measure_##form##_fn measure_of_##function;
+SCENARIO_METRIC_MAP(METRIC)
+#undef METRIC
+
+/* A live metric over a span. The end of the history is looked at first, and nothing before the span
+ * but what happened to be noted late. False: there was nothing to measure. */
+bool measure_live(const struct outcome *outcome, const struct scenario_expect *expect,
+                  struct measure_span span, double *ret);
+/* Any metric of a run that is over and checked; LINEARIZABLE only in strong mode, where a check has
+ * judged it. */
+bool measure_expect(const struct outcome *outcome, const struct scenario_expect *expect,
+                    double *ret);
+struct measure_bounds measure_bounds(const struct outcome *outcome,
+                                     const struct scenario_expect *expect);
+/* measure_expect for all Regions and requests. */
+bool measure_data(const struct outcome *outcome, enum scenario_metric metric, double *ret);
+/* The same where it is exact: the one figure that the report, the page and result.json all give.
+ * False: it is unknown. */
+bool measure_known(const struct outcome *outcome, enum scenario_metric metric, double *ret);
+/* How much greater than measure_expect's answer the number may be in truth, as some of what it
+ * counts nobody can tell; 0: it is exact. */
+double measure_doubt(const struct outcome *outcome, enum scenario_metric metric);
+/* The key of `expect` that counts a program's findings of this kind. */
+enum scenario_metric measure_metric_of(enum missing_finding_kind kind);
+uint32_t measure_findings(const struct outcome *outcome, enum missing_finding_kind kind,
+                          bool doubtful);
+/* Whether the workload, if its operations are seen, has had any write acknowledged. Where none was,
+ * that nothing was lost says nothing. */
+bool measure_any_write(const struct outcome *outcome);
+/* Whether a program may have written between the heal and the moment when the Regions were equal.
+ * METRIC_CONVERGE then includes that writing, and is only an upper bound of the recovery. */
+bool measure_converge_is_bound(const struct outcome *outcome);
+/* Whether the losses of a program are found write by write, from its journal. */
+bool measure_names_losses(const struct outcome *outcome);
+/* The data Regions that lost what they had, as bits: with a disk, for good, or with the tables. */
+uint64_t measure_lost(const struct outcome *outcome);
+/* Options that hold only when they did. */
+struct rpo_options measure_deaths(const struct outcome *outcome, struct arena *arena);
+/* No Region had a table any more in the end, so everything is lost. Never true where
+ * outcome->tables tells of each table by itself. */
+bool measure_all_gone(const struct outcome *outcome);
+/* The check of that name, or NULL. */
+const struct outcome_check *measure_check(const struct outcome *outcome, const char *name);
+/* A figure of that check; UINT64_MAX: there is no such check or figure. */
+uint64_t measure_figure(const struct outcome *outcome, const char *check, const char *name);
+/* The checker that tells whether the workload's history is linearizable; NULL: none can. */
+const char *measure_order_check(const struct scenario *scenario);
+/* Whether the expectation is only about time. So is the exit code of a program that the run had to
+ * end, as its phases were too short. */
+bool measure_is_timing(const struct outcome *outcome, const struct scenario_expect *expect);
+/* "1.234 s", "no", "17", as the metric is. */
+struct phrase measure_text(enum scenario_metric metric, double actual);
+/* Whether the limit is about this Region and class. */
+bool measure_selects(const struct scenario_expect *expect, uint8_t region, enum rto_class class);
+
+/* measure_service.c */
+/* Fills outcome->rto and outcome->failover. */
+void measure_service(struct outcome *outcome);
+bool measure_may_hurt(const struct outcome_fault *fault);
+/* Whether the fault keeps its Region from answering clients. */
+bool measure_stops_region(const struct outcome_fault *fault);
+/* Whether a live report leaves out the beginning of a fault. */
+bool measure_begins_under_fault(const struct outcome *outcome);
+/* Whether a replica was forced out of its global table. Nothing compares it with the others. */
+bool measure_has_forced_split(const struct outcome *outcome);
+/* False: some of a program's requests are missing, so no figure of its service is known. */
+bool measure_has_all_requests(const struct outcome *outcome);
+
+/* Whether the bounds decide the limit. ret is the upper bound if there is one, else the lower. */
+bool measure_decides(struct measure_bounds bounds, const struct scenario_expect *expect,
+                     double *ret);
+/* INFINITY for RTO_NEVER and RTO_UNKNOWN. */
+double measure_time(uint64_t ns);
+
+/* measure_users.c, and its part in measure_stacks.c: they fill outcome->users. */
+void measure_users(struct outcome *outcome);
+void measure_stacks(struct outcome *outcome);
+/* Why the users' outage is not known exactly. */
+enum user_doubt measure_user_doubt(const struct outcome *outcome);
+
+/* measure_homes.c */
+/* Fills outcome->homes.times. */
+void measure_homes(struct outcome *outcome);
+/* A lower bound, if some counts are partial. */
+uint64_t measure_home_writes(const struct outcome *outcome, enum home_class class);
+/* Whether some write is known to have had a home. */
+bool measure_judged_homes(const struct outcome *outcome);
+
+static inline bool measure_is_staleness(enum scenario_metric metric)
+{
+    return metric == METRIC_STALENESS_P50 || metric == METRIC_STALENESS_P99 ||
+           metric == METRIC_STALENESS_MAX;
+}
+
+#endif

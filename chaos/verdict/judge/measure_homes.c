@@ -1,0 +1,37 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The figures of home Regions, from the counts that the run has read at its end. */
+
+#include "chaos/verdict/judge/measure.h"
+
+void measure_homes(struct outcome *outcome)
+{
+    struct outcome_homes *homes = &outcome->homes;
+    homes->times = arena_array(&outcome->arena, struct takeover_times, homes->outage_count + 1);
+    for (uint32_t i = 0; i < homes->outage_count; i++)
+        homes->times[i] = takeover_measure(&homes->counts, &homes->outages[i], &outcome->history);
+}
+
+uint64_t measure_home_writes(const struct outcome *outcome, enum home_class class)
+{
+    const struct outcome_homes *homes = &outcome->homes;
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < homes->counts.tally_count; i++)
+        if (homes->counts.tallies[i].class == class)
+            count += homes->counts.tallies[i].count;
+    /* The rows of strays outlive the counts of a lost Region, as the other Regions have copies. */
+    return class == HOME_STRAY && homes->stray_count > count ? homes->stray_count : count;
+}
+
+bool measure_judged_homes(const struct outcome *outcome)
+{
+    for (enum home_class kind = 0; kind < HOME_CLASS_COUNT; kind++)
+        if (kind != HOME_NO_RULE && measure_home_writes(outcome, kind) > 0)
+            return true;
+    return false;
+}
+
+bool measure_of_strays(const struct outcome *outcome, double *ret)
+{
+    *ret = (double)measure_home_writes(outcome, HOME_STRAY);
+    return measure_judged_homes(outcome);
+}

@@ -1,0 +1,274 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lays the service's requests to DynamoDB beside the switch's log. That shows when a table took
+ * writes in two Regions, and when a health check passed although the table failed. */
+
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/measure.h"
+#include "conflict/base/array.h"
+
+#define PAUSE_NS UINT64_C(1000000000)
+#define IDLE_NS UINT64_C(250000000) /* a move without a ttl fits between any two requests */
+enum { GREEN_CHECKS_MIN = 2 };
+
+struct use { /* of a table in a Region */
+    struct user_span span;
+    uint16_t table;
+    uint8_t region;
+    bool bad;
+};
+
+struct uses {
+    struct use *at;
+    uint32_t count, cap;
+};
+
+static int by_table_and_time(const void *a, const void *b)
+{
+    const struct use *x = a, *y = b;
+    return x->table != y->table ? x->table - y->table
+                                : numbers_order(x->span.from_ns, y->span.from_ns);
+}
+
+static void sort(struct uses *uses)
+{
+    if (uses->count > 0)
+        qsort(uses->at, uses->count, sizeof(*uses->at), by_table_and_time);
+}
+
+/* The times of a Region's rows of some kinds, in order. */
+struct moments {
+    uint64_t *at;
+    uint32_t count, cap;
+};
+
+static struct moments list_moments(const struct user_log *log, uint8_t region, uint32_t kinds)
+{
+    struct moments moments = {0};
+    user_log_each(row, log)
+        if (row->region == region && kinds >> row->kind & 1)
+            *array_add(moments.at, moments.count, moments.cap) = row->to_ns;
+    if (moments.count > 0)
+        numbers_sort(moments.at, moments.count);
+    return moments;
+}
+
+static uint32_t count_before(const struct moments *moments, uint64_t at_ns)
+{
+    uint32_t low = 0;
+    for (uint32_t high = moments->count; low < high;) {
+        uint32_t middle = low + (high - low) / 2;
+        *(moments->at[middle] < at_ns ? &low : &high) = middle + (moments->at[middle] < at_ns);
+    }
+    return low;
+}
+
+/* 0: there is none. */
+static uint64_t last_before(const struct moments *moments, uint64_t at_ns)
+{
+    uint32_t count = count_before(moments, at_ns);
+    return count == 0 ? 0 : moments->at[count - 1];
+}
+
+/* ---- Two Regions take writes ---- */
+
+/* The changes that sent users back to the Region while it served none. The switch may have counted
+ * it as routed until then, for stragglers or resolvers that the load does not have. */
+static struct moments list_returns(const struct user_log *log, uint8_t region)
+{
+    struct moments returns = {0};
+    uint64_t served_ns = 0;
+    bool repelled = false;
+    user_log_each(row, log) {
+        bool own = row->region == region;
+        bool attracts = own ? row->kind == USER_ON || row->kind == USER_HEALTHY
+                            : row->kind == USER_OFF || row->kind == USER_UNHEALTHY;
+        if (own && user_is_request(row->kind))
+            numbers_raise(&served_ns, row->to_ns);
+        else if (attracts && repelled && row->to_ns > served_ns + PAUSE_NS)
+            *array_add(returns.at, returns.count, returns.cap) = row->to_ns;
+        if (row->kind >= USER_HEALTHY && row->kind <= USER_OFF)
+            repelled |= !attracts && served_ns > 0;
+    }
+    return returns;
+}
+
+/* 0: its table has no write before it, or there is no such write. */
+static uint64_t pause_before(const struct uses *writes, uint32_t i)
+{
+    if (i == 0 || i >= writes->count || writes->at[i - 1].table != writes->at[i].table)
+        return 0;
+    return writes->at[i].span.from_ns - writes->at[i - 1].span.from_ns;
+}
+
+static bool keeps_pace(const struct uses *writes, uint32_t i)
+{
+    uint64_t least_ns = pause_before(writes, i) * 2 / 3;
+    return i > 0 &&
+           (pause_before(writes, i - 1) >= least_ns || pause_before(writes, i + 1) >= least_ns);
+}
+
+/* Adds the times in which the Region took writes. A long pause between two writes counts only if
+ * the Region had users all that time, and failed none of them or kept its pace. */
+static void add_turns(const struct outcome *outcome, uint8_t region, struct uses *turns)
+{
+    const struct user_log *log = &outcome->user_log;
+    struct uses writes = {0};
+    struct moments routed = list_moments(log, region, 1 << USER_ROUTED);
+    struct moments drained = list_moments(log, region, 1 << USER_DRAINED);
+    struct moments returns = list_returns(log, region);
+    struct moments stopped = list_moments(log, region, 1 << USER_DOWN);
+    struct moments failed = list_moments(log, region, 1 << USER_FAILED | 1 << USER_UNANSWERED);
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        bool slow = op->return_ns > op->invoke_ns + PAUSE_NS; /* its Region may have been paused */
+        if (op->outcome == HISTORY_OK && op->action != HISTORY_ACTION_NONE &&
+            history_writer(op) == region)
+            *array_add(writes.at, writes.count, writes.cap) =
+                (struct use){{slow ? op->return_ns : op->invoke_ns, op->return_ns + 1},
+                             op->table,
+                             region,
+                             false};
+    }
+    sort(&writes);
+    struct use *turn = NULL;
+    for (uint32_t i = 0; i < writes.count; i++) {
+        uint64_t from_ns = turn != NULL ? turn->span.to_ns : 0, to_ns = writes.at[i].span.from_ns;
+        bool undisturbed =
+            last_before(&failed, to_ns) < from_ns && last_before(&returns, to_ns) < from_ns;
+        bool had_users = last_before(&routed, from_ns) > last_before(&drained, to_ns) &&
+                         (undisturbed || keeps_pace(&writes, i));
+        if (turn == NULL || turn->table != writes.at[i].table ||
+            last_before(&stopped, to_ns) >= from_ns || (to_ns > from_ns + PAUSE_NS && !had_users))
+            *(turn = array_add(turns->at, turns->count, turns->cap)) = writes.at[i];
+        numbers_raise(&turn->span.to_ns, writes.at[i].span.to_ns);
+    }
+    free(writes.at), free(routed.at), free(drained.at), free(stopped.at), free(failed.at);
+    free(returns.at);
+}
+
+static void find_overlaps(struct outcome *outcome)
+{
+    struct user_figures *users = &outcome->users;
+    struct uses turns = {0}, shared = {0};
+    for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
+        add_turns(outcome, i, &turns);
+    sort(&turns);
+    for (uint32_t i = 1, latest = 0; i < turns.count; i++) { /* latest: of the table, by its end */
+        const struct use *turn = &turns.at[i], *other = &turns.at[latest];
+        struct user_span both = turn->span;
+        numbers_lower(&both.to_ns, other->span.to_ns);
+        if (turn->table == other->table && both.from_ns < both.to_ns) {
+            *array_add(shared.at, shared.count, shared.cap) = (struct use){.span = both};
+            users->overlap_regions |= UINT64_C(1) << turn->region | UINT64_C(1) << other->region;
+        }
+        if (turn->table != other->table || turn->span.to_ns > other->span.to_ns)
+            latest = i;
+    }
+    sort(&shared);
+    users->overlaps = arena_array(&outcome->arena, struct user_span, shared.count + 1);
+    for (uint32_t i = 0; i < shared.count;) {
+        struct user_span span = shared.at[i].span;
+        for (; i < shared.count && shared.at[i].span.from_ns <= span.to_ns; i++)
+            numbers_raise(&span.to_ns, shared.at[i].span.to_ns);
+        users->overlaps[users->overlap_count++] = span;
+        users->overlap_ns += span.to_ns - span.from_ns;
+    }
+    free(turns.at), free(shared.at);
+}
+
+/* A move runs from a change of health, control or routing until a Region is drained. Moves before
+ * the first request only prepare the cluster, if another one follows. */
+static void find_moves(struct outcome *outcome)
+{
+    struct user_figures *users = &outcome->users;
+    uint64_t request_ns = 0, move_ns = 0, change_ns = 0, idle_move_ns = 0, known = 0, used = 0;
+    bool untried = false, only_early = false;
+    user_log_each(row, &outcome->user_log) {
+        if (user_is_request(row->kind)) {
+            untried |= idle_move_ns != 0 && row->from_ns > idle_move_ns &&
+                       row->from_ns > request_ns + IDLE_NS;
+            idle_move_ns = 0;
+            used |= UINT64_C(1) << row->region;
+            numbers_raise(&request_ns, row->to_ns);
+        } else if (row->kind == USER_ROUTED || row->kind == USER_DRAINED) {
+            /* A log begins with the state of each Region. */
+            if (request_ns > 0 || (known >> row->region & 1 && row->to_ns >= outcome->began_ns)) {
+                move_ns = row->to_ns;
+                only_early = request_ns == 0;
+            }
+            known |= UINT64_C(1) << row->region;
+        }
+        if (row->kind >= USER_HEALTHY && row->kind <= USER_ROUTED)
+            change_ns = row->to_ns;
+        if (row->kind == USER_DRAINED && request_ns > 0 && request_ns < change_ns &&
+            idle_move_ns == 0)
+            idle_move_ns = row->to_ns;
+    }
+    users->moved = move_ns > 0 && __builtin_popcountll(used) > 1;
+    if (untried || only_early)
+        users->move_doubt = USER_DOUBT_UNTRIED;
+    else if (request_ns > 0 && (outcome->user_log.moving || move_ns > request_ns))
+        users->move_doubt = USER_DOUBT_UNENDED;
+}
+
+void measure_of_both_wrote(const struct outcome *outcome, const struct scenario_expect *expect,
+                           struct measure_bounds *bounds)
+{
+    (void)expect;
+    uint64_t ns = outcome->users.overlap_ns;
+    bool whole = measure_has_all_requests(outcome) && outcome->direct_writes == 0 &&
+                 !outcome->shortened && outcome->users.move_doubt == USER_SURE &&
+                 outcome->user_log.forgotten_ns == 0;
+    if (outcome_has_service(outcome) && measure_any_write(outcome) &&
+        (whole || ns > 0 || outcome->users.move_doubt != USER_SURE))
+        *bounds = (struct measure_bounds){true, ns, whole ? ns : RTO_UNKNOWN};
+}
+
+/* ---- A health check that stays green ---- */
+
+/* Failures belong together unless good requests came between them for a while. If a check
+ * failed among them, it has noticed. */
+static struct user_green find_green(const struct outcome *outcome, uint8_t region)
+{
+    struct user_green longest = {0};
+    struct uses all = {0};
+    struct moments passed = list_moments(&outcome->user_log, region, 1 << USER_CHECK_PASSED);
+    struct moments failed = list_moments(&outcome->user_log, region, 1 << USER_CHECK_FAILED);
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (op->region == region && history_is_request(op) &&
+            op->reason != HISTORY_REASON_UNFINISHED)
+            *array_add(all.at, all.count, all.cap) =
+                (struct use){{op->invoke_ns, op->return_ns}, .bad = !history_is_good(op)};
+    }
+    sort(&all);
+    for (uint32_t i = 0; i < all.count;) {
+        const uint32_t first = i++;
+        struct user_green green = {all.at[first].span, 1, 1};
+        if (!all.at[first].bad)
+            continue;
+        for (; i < all.count &&
+               (all.at[i].bad || all.at[i].span.from_ns < green.span.to_ns + PAUSE_NS);
+             i++) {
+            if (!all.at[i].bad)
+                continue;
+            numbers_raise(&green.span.to_ns, all.at[i].span.to_ns);
+            green = (struct user_green){green.span, i + 1 - first, green.bad + 1};
+        }
+        const struct user_span span = green.span;
+        if (count_before(&passed, span.to_ns) - count_before(&passed, span.from_ns) >=
+                GREEN_CHECKS_MIN &&
+            last_before(&failed, span.to_ns) < span.from_ns && green.bad > longest.bad)
+            longest = green;
+    }
+    free(all.at), free(passed.at), free(failed.at);
+    return longest;
+}
+
+void measure_stacks(struct outcome *outcome)
+{
+    find_overlaps(outcome);
+    find_moves(outcome);
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        outcome->users.green[i] = find_green(outcome, i);
+}

@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_JUDGE_USER_FIGURES_H
+#define VERDICT_JUDGE_USER_FIGURES_H
+
+/* What the users of a service met, and when several Regions took their writes. measure_users.c
+ * works it out from the switch's log and the history. */
+
+#include "chaos/scenario/scenario.h"
+#include "chaos/verdict/history/user_log.h"
+
+struct user_span {
+    uint64_t from_ns, to_ns;
+};
+
+/* A time of errors, from the start of its first bad request to the end of its last. */
+struct user_period {
+    struct user_span span;
+    uint64_t regions; /* bits: those with bad requests */
+    uint8_t region;   /* of the first */
+    /* USER_UNHEALTHY or USER_OFF, if the switch gave that Region up meanwhile; else USER_GOOD. */
+    uint8_t reaction;
+    uint64_t reaction_ns;
+    bool moved;          /* the errors ended because all users had left that Region */
+    bool nowhere;        /* for a part of it, no Region was both healthy and on */
+    bool given_up;       /* by the switch, before the period began */
+    bool stayed_healthy; /* all the time */
+};
+
+/* Why the users' outage may be longer than it was seen to be. */
+enum user_doubt {
+    USER_SURE,
+    USER_DOUBT_EARLIER, /* the log begins too late */
+    USER_DOUBT_WAITING,
+    USER_DOUBT_UNENDED,
+    USER_DOUBT_UNTRIED,  /* no user sent a request during a fault */
+    USER_DOUBT_PAUSED,   /* or for over a second after errors */
+    USER_DOUBT_NO_ANSWER /* no request was good or bad */
+};
+
+/* A time in which a Region's health checks passed while its requests to DynamoDB failed. */
+struct user_green {
+    struct user_span span;
+    uint64_t requests, bad; /* to DynamoDB; 0: there was no such time */
+};
+
+struct user_figures {
+    uint64_t counts[USER_KIND_COUNT];
+    uint64_t good, bad;
+    uint64_t slowest_ns, waiting_ns; /* the longest of the good requests, and of those that wait */
+    struct user_span outage;
+    enum user_doubt doubt;
+    uint32_t doubted; /* the index of the fault if UNTRIED, or of the Region */
+    uint32_t period_count;
+    struct user_period longest;
+    struct user_green green[SCENARIO_REGIONS_MAX];
+
+    struct user_span
+        *overlaps; /* in order: the times in which a table took writes in two Regions */
+    uint32_t overlap_count;
+    uint64_t overlap_ns, overlap_regions;
+    bool moved;                 /* routing has changed, and two Regions had users */
+    enum user_doubt move_doubt; /* UNTRIED or UNENDED: the load has not shown what a move costs */
+};
+
+#endif

@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* figures.json: every figure that `expect` can name, whether the scenario limits it or not. Times
+ * are seconds, sizes bytes, shares 0 to 1. An unknown figure is null, and a time that did not end
+ * is "never". Unlike result.json, this file may get further members. */
+
+#include "chaos/verdict/report/report.h"
+
+#include <math.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/facts.h"
+#include "chaos/verdict/report/findings.h"
+#include "conflict/base/alloc.h"
+
+enum { FIGURES_VERSION = 1 };
+
+#define SAMPLING_NS 5e8 /* bounds of `lag` that are closer than this come from sampling */
+
+/* A figure that is not exact is null. What is known of it goes into `bounds`, unless that is NULL.
+ */
+static json_t *figures_of(const struct outcome *outcome, uint8_t region, json_t *bounds)
+{
+    json_t *figures = json_object();
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
+        if (region != SCENARIO_REGION_ALL && !scenario_metric_info(metric)->by_region)
+            continue;
+        const char *name = scenario_metric_name(metric);
+        struct facts_range range = facts_figure(outcome, metric, region);
+        bool exact = range.least == range.most;
+        bool sampled = metric == METRIC_LAG && !isnan(range.least) &&
+                       (outcome->ongoing || range.most - range.least < SAMPLING_NS);
+        json_object_set_new(figures, name,
+                            exact || sampled ? facts_value(metric, range.least) : json_null());
+        if (metric == METRIC_CONVERGE && exact && measure_converge_is_bound(outcome))
+            range.least = 0; /* the figure stays a number, for programs that read it */
+        if (bounds != NULL && range.least != range.most && !isnan(range.least))
+            json_object_set_new(bounds, name,
+                                json_pack("{so,so}", "at_least", facts_value(metric, range.least),
+                                          "at_most", facts_value(metric, range.most)));
+    }
+    return figures;
+}
+
+static json_t *seconds_of(uint64_t ns)
+{
+    return ns == RTO_UNKNOWN ? json_null() : facts_value(METRIC_FAILOVER, measure_time(ns));
+}
+
+/* Details of `failover` and `item_failover` that no limit can name. */
+static json_t *waits_of(const struct outcome *outcome)
+{
+    const struct failover_figures *failover = &outcome->failover;
+    const struct failover_items *items = &failover->items;
+    if (failover->writes == 0)
+        return json_null();
+    uint64_t least_ns = failover->standstill.least.ns, most_ns = failover->standstill.most.ns;
+    json_t *bounds = least_ns == most_ns ? json_null()
+                                         : json_pack("{so,so}", "at_least", seconds_of(least_ns),
+                                                     "at_most", seconds_of(most_ns));
+    const struct failover_wait *least = &failover->time.least;
+    return json_pack("{so,so,sI,sI,sI,so,so,so}", "longest_standstill",
+                     least_ns == most_ns ? seconds_of(most_ns) : json_null(), "standstill_bounds",
+                     bounds, "writes_given_up", (json_int_t)failover->unretried, "items",
+                     (json_int_t)items->count, "items_never_written", (json_int_t)items->never,
+                     "item_median",
+                     items->count > items->never ? seconds_of(items->median_ns) : json_null(),
+                     "at_least_from", report_mark_json(outcome, least, &least->from), "at_least_to",
+                     report_mark_json(outcome, least, &least->to));
+}
+
+static json_t *homes_of(const struct outcome *outcome)
+{
+    if (!outcome->homes.counted)
+        return json_null();
+    json_t *homes = json_pack("{sb}", "exact", outcome->homes.counts.partial == 0);
+#define CLASS(enumerator, name)                                                                    \
+    json_object_set_new(                                                                           \
+        homes, name, json_integer((json_int_t)measure_home_writes(outcome, HOME_##enumerator)));
+    HOME_CLASS_MAP(CLASS)
+#undef CLASS
+    return homes;
+}
+
+/* `summary` has a line for each note on the users. */
+static json_t *users_of(const struct outcome *outcome)
+{
+    const struct user_figures *users = &outcome->users;
+    if (!outcome_has_service(outcome))
+        return NULL;
+    json_t *lines = json_array();
+    json_each(note, outcome->notes)
+        if (note_has(note, "topics", "users"))
+            json_array_append(lines, json_object_get(note, "text"));
+    return json_pack("{so,sI,sI,sI}", "summary", lines, "good", (json_int_t)users->good, "bad",
+                     (json_int_t)users->bad, "client_errors",
+                     (json_int_t)users->counts[USER_CLIENT_ERROR]);
+}
+
+json_t *report_words(const struct outcome *outcome, const char *member, const char *text)
+{
+    struct buf words cleanup(buf_deinit) = {0};
+    json_t *notes cleanup(json_decrefp) = note_select(outcome->notes, member, text);
+    note_join(notes, (struct note_style){.no_advice = strcmp(member, "part") == 0}, &words);
+    return json_string(buf_text(&words));
+}
+
+json_t *report_figures_new(const struct outcome *outcome)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    json_t *regions = json_object(), *bounds = json_object();
+    for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i))
+        json_object_set_new(regions, facts_region(outcome, i), figures_of(outcome, i, NULL));
+    json_t *figures = figures_of(outcome, SCENARIO_REGION_ALL, bounds);
+    bool complete = measure_any_write(outcome) && outcome->direct_writes == 0;
+    json_t *findings = outcome_is_program(outcome) ? findings_json(outcome, complete) : json_null();
+    const struct failover_wait *most = &outcome->failover.time.most;
+    json_t *summary = json_pack("[ooo]", report_words(outcome, "topics", "faults"),
+                                report_words(outcome, "topics", "service"),
+                                report_words(outcome, "topics", "missing"));
+    return json_pack("{si,ss,so,so,so,sO,so,so,so,so,so,so,so,so,so*}", "version", FIGURES_VERSION,
+                     "result", facts_exit(outcome->exit), "verdict",
+                     text_json_new(outcome->verdict), "headline",
+                     report_words(outcome, "part", "headline"), "summary", summary, "notes",
+                     outcome->notes, "figures", figures, "bounds", bounds, "failover_from",
+                     report_mark_json(outcome, most, &most->from), "failover_to",
+                     report_mark_json(outcome, most, &most->to), "findings", findings, "waits",
+                     waits_of(outcome), "homes", homes_of(outcome), "regions", regions, "users",
+                     users_of(outcome));
+}
+
+void report_figures(const struct outcome *outcome, struct buf *to)
+{
+    text_document_take(report_figures_new(outcome), to);
+}

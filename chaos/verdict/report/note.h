@@ -1,0 +1,97 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_REPORT_NOTE_H
+#define VERDICT_REPORT_NOTE_H
+
+/* A note is one fact about a run: a code of note_map.h and its arguments. It is a JSON object from
+ * the start, because `tidemark report` and the helpers get it from another process. Every output
+ * shows the same notes, and none reads their words.
+ *
+ * Beside its arguments a note has `code`, `label`, `text`, `tone` and perhaps `advice`. summary.c
+ * adds `part` and `topics`, and `about` for the measurements whose range or limit it explains. */
+
+#include <jansson.h>
+
+#include "chaos/verdict/report/facts.h"
+
+enum note_code {
+#define NOTE(code, ...) NOTE_##code,
+#include "chaos/verdict/report/note_map.h"
+#undef NOTE
+    NOTE_COUNT
+};
+
+/* A WARNING is a figure that the verdict repeats, as it does remarks and doubts. */
+enum note_kind {
+    NOTE_KIND_HEADLINE,
+    NOTE_KIND_REMARK,
+    NOTE_KIND_EVENT,
+    NOTE_KIND_FIGURE,
+    NOTE_KIND_WARNING,
+    NOTE_KIND_DOUBT,
+    NOTE_KIND_LIMIT,
+    NOTE_KIND_VERDICT,
+    NOTE_KIND_PHRASE
+};
+
+extern const struct note_row {
+    const char *name; /* in capitals */
+    enum note_kind kind;
+    const char *label, *text, *advice;
+} note_rows[NOTE_COUNT];
+
+/* note_new(NOTE_NO_RETRY, count) takes the arguments in the order of the row. An unsigned number is
+ * a count, and an int or a bool is a truth. A JSON value is taken: a list, another note, or one of
+ * the two below. NULL: the note does not apply. */
+#define note_new(...) note_make(NOTE_ARGUMENTS(__VA_ARGS__))
+json_t *note_duration(uint64_t ns);
+/* A plain number if its bounds read the same; else an object with `at_least`, `at_most`, `text`. */
+json_t *note_figure(enum scenario_metric metric, struct facts_range range);
+
+/* Whether the member is that text, or a list that has it. */
+bool note_has(const json_t *note, const char *member, const char *text);
+/* One of the headline's three figures, and no remark. */
+static inline bool note_is_headline(const json_t *note)
+{
+    return note_has(note, "part", "headline") && note_has(note, "tone", "plain");
+}
+
+/* ---- note_layout.c ---- */
+
+struct note_style {
+    const char *verdict; /* what its reasons follow, such as "drill: pass: "; NULL: none is shown */
+    bool brief;          /* the verdict comes first, and then only what it repeats */
+    bool no_advice, colour;
+};
+
+/* A list of objects with `part`, `tone`, `label` and `text`: what every output shows. */
+json_t *note_lines(const json_t *notes, struct note_style style);
+/* These lines for a terminal of 100 columns, and the same words on one line. */
+void note_layout(const json_t *notes, struct note_style style, struct buf *to);
+void note_join(const json_t *notes, struct note_style style, struct buf *to);
+/* A new list of the notes for which note_has holds. */
+json_t *note_select(const json_t *notes, const char *member, const char *text);
+
+/* ---- The parts of note_new ---- */
+
+json_t *note_make(enum note_code code, json_t *const *arguments);
+json_t *note_count(uint64_t count);
+json_t *note_truth(bool truth);
+json_t *note_value(json_t *value);
+struct note_end;
+json_t *note_end(const struct note_end *end);
+
+/* clang-format off */
+#define NOTE_VALUE(x)                                                                              \
+    _Generic((x), uint32_t: note_count, uint64_t: note_count, int: note_truth, bool: note_truth,   \
+             char *: text_json_new, const char *: text_json_new, json_t *: note_value,             \
+             struct note_end *: note_end)(x)
+#define NOTE_END (struct note_end *)NULL
+#define NOTE_ARGUMENTS(...)                                                                        \
+    NOTE_VALUES(__VA_ARGS__, NOTE_END, NOTE_END, NOTE_END, NOTE_END, NOTE_END, NOTE_END, NOTE_END, \
+                NOTE_END, NOTE_END, NOTE_END)
+#define NOTE_VALUES(code, a, b, c, d, e, f, g, h, i, ...)                                          \
+    code, (json_t *[]){NOTE_VALUE(a), NOTE_VALUE(b), NOTE_VALUE(c), NOTE_VALUE(d), NOTE_VALUE(e),  \
+                       NOTE_VALUE(f), NOTE_VALUE(g), NOTE_VALUE(h), NOTE_VALUE(i), NULL}
+/* clang-format on */
+
+#endif

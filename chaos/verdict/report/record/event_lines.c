@@ -1,0 +1,549 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes and reads events.ndjson, which holds all of an outcome up to its checks but for the
+ * history. The first line is "run". Each kind of line is a row of `kinds`: a table of fields, and a
+ * function that checks a line and adds it to the outcome. The file has over 500 lines, so that all
+ * kinds stand in one place. */
+
+#include "chaos/verdict/report/record/saved.h"
+
+#include <inttypes.h>
+
+#include "chaos/verdict/report/facts.h"
+#include "conflict/base/array.h"
+
+enum { SAMPLES_MAX = 1 << 20, LOSSES_MAX = 4096, LEDGER_MAX = 1 << 23, ITEMS_MAX = 1 << 24 };
+
+/* ---- Tables ---- */
+
+#define NAME_OF_VERB(enumerator, name, ...) name,
+#define NAME_OF(enumerator, name) name,
+static const char *const verbs[] = {SCENARIO_VERB_MAP(NAME_OF_VERB) NULL};
+static const char *const classes[] = {HOME_CLASS_MAP(NAME_OF) NULL};
+static const char *const user_kinds[] = {USER_KINDS(NAME_OF) NULL};
+static const char *const fates[] = {"kept", "deleted", "gone", "gone_alone", "unexplained", NULL};
+
+static const struct line_field run_fields[] = {
+    {LINE_OF(outcome, began_ns), .type = LINE_U64, .required = true},
+    {LINE_OF(outcome, ended_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome, began_wall_ms), .type = LINE_U64, .required = true},
+    {LINE_OF(outcome, scenario_file), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome, seed), .type = LINE_U64, .required = true},
+    {LINE_OF(outcome, version), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome, stopped), .type = LINE_TEXT},
+    {LINE_OF(outcome, harness), .type = LINE_TEXT},
+    {LINE_OF(outcome, lost_ns), .type = LINE_MOMENT, .none = RPO_NEVER},
+    {LINE_OF(outcome, lost_regions), .type = LINE_REGIONS},
+    {LINE_OF(outcome, down_regions), .type = LINE_REGIONS},
+    {LINE_OF(outcome, gone_regions), .type = LINE_REGIONS},
+    {LINE_OF(outcome, healed_ns), .type = LINE_MOMENT},
+    {LINE_OF(outcome, converged_ns), .type = LINE_MOMENT},
+    {LINE_OF(outcome, region_rpo_count), .type = LINE_U64, .none = UINT64_MAX},
+    {LINE_OF(outcome, region_rpo_why), .type = LINE_TEXT},
+    {LINE_OF(outcome, tables_unmet), .type = LINE_TEXT},
+    {LINE_OF(outcome, asked_per_s), .type = LINE_U64},
+    {LINE_OF(outcome, begun_per_s), .type = LINE_U64},
+    {LINE_OF(outcome, logged_writes), .type = LINE_U64},
+    {LINE_OF(outcome, direct_writes), .type = LINE_U64},
+    {LINE_OF(outcome, omitted.items), .type = LINE_U64},
+    {LINE_OF(outcome, omitted.different), .type = LINE_U64},
+    {LINE_OF(outcome, omitted.zombies), .type = LINE_U64},
+    {LINE_OF(outcome, omitted.vanished), .type = LINE_U64},
+    {LINE_OF(outcome, omitted.changed), .type = LINE_U64},
+    {LINE_OF(outcome, exited), .type = LINE_BOOL},
+    {LINE_OF(outcome, exit_code), .type = LINE_INT},
+    {LINE_OF(outcome, cut_off), .type = LINE_BOOL},
+    {LINE_OF(outcome, of_options), .type = LINE_BOOL},
+    {LINE_OF(outcome, marks_stale), .type = LINE_BOOL},
+    {LINE_OF(outcome, triggers.counted), .type = LINE_BOOL},
+    {LINE_OF(outcome, triggers.partial), .type = LINE_BOOL},
+    {LINE_OF(outcome, triggers.left_out), .type = LINE_BOOL},
+    {LINE_OF(outcome, triggers.twice), .type = LINE_U64},
+    {LINE_OF(outcome, triggers.never), .type = LINE_U64},
+    {LINE_OF(outcome, triggers.lost), .type = LINE_U64},
+    {LINE_OF(outcome, triggers.perhaps_twice), .type = LINE_U64},
+    {LINE_OF(outcome, triggers.perhaps_lost), .type = LINE_U64},
+    {LINE_OF(outcome, user_log.moving), .type = LINE_BOOL},
+    {LINE_OF(outcome, user_log.forgotten_ns), .type = LINE_MOMENT},
+    {0},
+};
+
+static const struct line_field phase_fields[] = {
+    {LINE_OF(outcome_phase, name), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_phase, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_phase, to_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_phase, timed_out), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field fault_fields[] = {
+    {LINE_OF(outcome_fault, id), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_fault, verb), .type = LINE_NAME, .names = verbs, .required = true},
+    {LINE_OF(outcome_fault, target), .type = LINE_TEXT},
+    {LINE_OF(outcome_fault, scope), .type = LINE_TEXT},
+    {LINE_OF(outcome_fault, regions), .type = LINE_REGIONS},
+    {LINE_OF(outcome_fault, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_fault, to_ns), .type = LINE_MOMENT},
+    {LINE_OF(outcome_fault, evidence), .type = LINE_TEXT},
+    {LINE_OF(outcome_fault, effective), .type = LINE_BOOL},
+    {LINE_OF(outcome_fault, refused), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field event_fields[] = {
+    {LINE_OF(outcome_event, at_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_event, region), .type = LINE_REGION, .none = SCENARIO_REGION_NONE},
+    {LINE_OF(outcome_event, kind), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_event, text), .type = LINE_TEXT, .required = true},
+    {0},
+};
+
+static const struct line_field loss_fields[] = {
+    {LINE_OF(outcome_loss, at_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_loss, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(outcome_loss, why), .type = LINE_NAME, .names = facts_disk_losses, .required = true},
+    {LINE_OF(outcome_loss, kept), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field table_fields[] = {
+    {LINE_OF(outcome_table, id), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_table, name), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_table, fate), .type = LINE_NAME, .names = fates, .required = true},
+    {LINE_OF(outcome_table, regions), .type = LINE_REGIONS},
+    {LINE_OF(outcome_table, missing), .type = LINE_REGIONS},
+    {LINE_OF(outcome_table, stranded_count), .type = LINE_U64},
+    {LINE_OF(outcome_table, lost_count), .type = LINE_U64, .none = UINT64_MAX},
+    {0},
+};
+
+#define OF_SAMPLE(member)                                                                          \
+    .key = #member, .offset = offsetof(struct outcome_sample, region[0].member) -                  \
+                              offsetof(struct outcome_sample, region[0])
+
+static const struct line_field sample_fields[] = {
+    {OF_SAMPLE(up), .type = LINE_BOOL},         {OF_SAMPLE(paused), .type = LINE_BOOL},
+    {OF_SAMPLE(leads), .type = LINE_U32},       {OF_SAMPLE(pending), .type = LINE_U64},
+    {OF_SAMPLE(lag_ns), .type = LINE_U64},      {OF_SAMPLE(clock_offset_ns), .type = LINE_I64},
+    {OF_SAMPLE(conflicts), .type = LINE_U64},   {OF_SAMPLE(resident_bytes), .type = LINE_U64},
+    {OF_SAMPLE(descriptors), .type = LINE_U32}, {0},
+};
+
+static const struct line_field row_fields[] = {
+    {LINE_OF(ledgers_row, table), .type = LINE_U16},
+    {LINE_OF(ledgers_row, key), .type = LINE_U32, .required = true},
+    {LINE_OF(ledgers_row, stamp), .type = LINE_U32},
+    {LINE_OF(ledgers_row, winner), .type = LINE_U64},
+    {LINE_OF(ledgers_row, loser), .type = LINE_U64},
+    {LINE_OF(ledgers_row, regions), .type = LINE_REGIONS},
+    {LINE_OF(ledgers_row, late), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field item_fields[] = {
+    {LINE_OF(converge_item, table), .type = LINE_U16},
+    {LINE_OF(converge_item, key), .type = LINE_U32, .required = true},
+    {LINE_OF(converge_item, name), .type = LINE_TEXT},
+    {LINE_OF(converge_item, element), .type = LINE_U64},
+    {LINE_OF(converge_item, value), .type = LINE_U64},
+    {LINE_OF(converge_item, digest), .type = LINE_U64, .required = true},
+    {0},
+};
+
+static const struct line_field time_fields[] = {
+    {LINE_OF(outcome_sample, at_ns), .type = LINE_MOMENT, .required = true},
+    {0},
+};
+
+static const struct line_field scan_fields[] = {
+    {LINE_OF(converge_scan, region), .type = LINE_REGION, .required = true},
+    {.key = "items",
+     .offset = offsetof(struct converge_scan, count),
+     .type = LINE_U32,
+     .required = true},
+    {0},
+};
+
+static const struct line_field counts_fields[] = {
+    {LINE_OF(takeover_counts, partial), .type = LINE_REGIONS},
+    {0},
+};
+static const struct line_field tally_fields[] = {
+    {LINE_OF(takeover_tally, table), .type = LINE_TEXT, .required = true},
+    {LINE_OF(takeover_tally, class), .type = LINE_NAME, .names = classes, .required = true},
+    {LINE_OF(takeover_tally, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(takeover_tally, home), .type = LINE_REGION, .none = SCENARIO_REGION_NONE},
+    {LINE_OF(takeover_tally, count), .type = LINE_U64, .required = true},
+    {LINE_OF(takeover_tally, first_ns), .type = LINE_MOMENT},
+    {LINE_OF(takeover_tally, last_ns), .type = LINE_MOMENT},
+    {LINE_OF(takeover_tally, down_ns), .type = LINE_MOMENT},
+    {0},
+};
+static const struct line_field outage_fields[] = {
+    {LINE_OF(takeover_outage, home), .type = LINE_REGION, .required = true},
+    {LINE_OF(takeover_outage, down_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(takeover_outage, back_ns), .type = LINE_MOMENT},
+    {0},
+};
+static const struct line_field stray_fields[] = {
+    {LINE_OF(outcome_stray, at_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_stray, text), .type = LINE_TEXT, .required = true},
+    {0},
+};
+
+static const struct line_field user_fields[] = {
+    {LINE_OF(user_row, kind), .type = LINE_NAME, .names = user_kinds, .required = true},
+    {LINE_OF(user_row, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(user_row, count), .type = LINE_U32, .none = 1},
+    {LINE_OF(user_row, slowest_ns), .type = LINE_U64},
+    {LINE_OF(user_row, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(user_row, last_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(user_row, to_ns), .type = LINE_MOMENT, .required = true},
+    {0},
+};
+
+/* ---- Adding a line to the outcome. Each function returns NULL, or what is wrong. ---- */
+
+union row {
+    struct outcome_phase phase;
+    struct outcome_fault fault;
+    struct outcome_event event;
+    struct outcome_loss loss;
+    struct outcome_table table;
+    struct outcome_sample sample;
+    struct ledgers_row ledger;
+    struct converge_scan scan;
+    struct converge_item item;
+    struct takeover_counts counts;
+    struct takeover_tally tally;
+    struct takeover_outage outage;
+    struct outcome_stray stray;
+    struct user_row user;
+};
+
+static const char too_many[] = "more lines of this type than a run notes";
+
+static const char *add_phase(struct saved_reader *reader, const union row *row)
+{
+    struct outcome *outcome = reader->outcome;
+    if (outcome->phase_count == SCENARIO_PHASES_MAX)
+        return "more phases than a scenario can have";
+    outcome->phases[outcome->phase_count++] = row->phase;
+    return row->phase.from_ns > row->phase.to_ns ? "to_ns: is before from_ns" : NULL;
+}
+
+static const char *add_fault(struct saved_reader *reader, const union row *row)
+{
+    struct outcome_fault *fault = outcome_fault(reader->outcome);
+    if (fault == NULL)
+        return "more faults than a scenario can have";
+    *fault = row->fault;
+    if (fault->to_ns != 0 && fault->from_ns > fault->to_ns)
+        return "to_ns: is before from_ns";
+    return fault->refused && fault->effective ? "refused: and effective, which exclude each other"
+                                              : NULL;
+}
+
+static const char *add_event(struct saved_reader *reader, const union row *row)
+{
+    struct outcome *outcome = reader->outcome;
+    if (outcome->event_count == OUTCOME_EVENTS_MAX)
+        return "more events than a run notes";
+    *arena_add(&outcome->arena, outcome->events, outcome->event_count, outcome->event_cap) =
+        row->event;
+    return NULL;
+}
+
+/* What the first line tells of all losses holds for each, so it is as it was when they are in. */
+static const char *add_loss(struct saved_reader *reader, const union row *row)
+{
+    struct outcome *outcome = reader->outcome;
+    const struct outcome_loss loss = row->loss;
+    if (outcome->disk_loss_count == LOSSES_MAX)
+        return "more losses than a run notes";
+    if (!(outcome->lost_regions >> loss.region & 1) || outcome->lost_ns == RPO_NEVER ||
+        loss.at_ns > outcome->lost_ns)
+        return "a loss that the line of the run does not know of";
+    for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
+        const struct outcome_loss *other = &outcome->disk_losses[i];
+        if (other->region == loss.region &&
+            ((other->at_ns == loss.at_ns && other->why == loss.why) || (other->kept && loss.kept)))
+            return "a loss that is above, or kept in the place of one above";
+    }
+    outcome_lost(outcome, loss.at_ns, loss.region, (enum outcome_loss_why)loss.why, loss.kept);
+    return NULL;
+}
+
+static const char *add_table(struct saved_reader *reader, const union row *row)
+{
+    if (reader->outcome->table_count == OUTCOME_TABLES_MAX)
+        return "more tables than a run notes";
+    if (row->table.regions == 0 && row->table.fate != OUTCOME_TABLE_DELETED)
+        return "regions: only a deleted table has none";
+    *outcome_table(reader->outcome) = row->table;
+    return NULL;
+}
+
+static const char *add_sample(struct saved_reader *reader, const union row *row)
+{
+    struct outcome *outcome = reader->outcome;
+    uint32_t count = outcome->sample_count;
+    if (count == SAMPLES_MAX)
+        return "more samples than a run takes";
+    if (count > 0 && outcome->samples[count - 1].at_ns > row->sample.at_ns)
+        return "at_ns: is before that of the sample above";
+    *outcome_sample(outcome, row->sample.at_ns) = row->sample;
+    return NULL;
+}
+
+static const char *add_ledger(struct saved_reader *reader, const union row *row)
+{
+    struct outcome *outcome = reader->outcome;
+    if (outcome->ledger_count == LEDGER_MAX)
+        return "more rows of ledgers than can be judged";
+    *arena_add(&outcome->arena, outcome->ledger, outcome->ledger_count, reader->ledger_cap) =
+        row->ledger;
+    return NULL;
+}
+
+static const char *begin_scan(struct saved_reader *reader, struct converge_scan scan,
+                              struct converge_scan *scans, uint32_t *count)
+{
+    if (scan.count > ITEMS_MAX)
+        return "items: expected a whole number up to 2^24";
+    for (uint32_t i = 0; i < *count; i++)
+        if (scans[i].region == scan.region)
+            return "region: has been scanned above";
+    reader->scan = &scans[(*count)++]; /* there is room for each Region */
+    reader->scan->region = scan.region;
+    reader->items_left = scan.count;
+    reader->item_cap = 0;
+    return NULL;
+}
+
+static const char *add_scan(struct saved_reader *reader, const union row *row)
+{
+    return begin_scan(reader, row->scan, reader->outcome->scans, &reader->outcome->scan_count);
+}
+
+static const char *add_rescan(struct saved_reader *reader, const union row *row)
+{
+    return begin_scan(reader, row->scan, reader->outcome->rescans, &reader->outcome->rescan_count);
+}
+
+static const char *add_item(struct saved_reader *reader, const union row *row)
+{
+    if (reader->items_left == 0)
+        return "an item of no scan";
+    *arena_add(&reader->outcome->arena, reader->items, reader->scan->count, reader->item_cap) =
+        row->item;
+    reader->scan->items = reader->items;
+    reader->items_left--;
+    return NULL;
+}
+
+static const char *add_counts(struct saved_reader *reader, const union row *row)
+{
+    if (reader->outcome->homes.counted)
+        return "type: expected home_tally, home_outage or home_stray";
+    reader->outcome->homes = (struct outcome_homes){.counted = true, .counts = row->counts};
+    return NULL;
+}
+
+static const char *add_tally(struct saved_reader *reader, const union row *row)
+{
+    if (row->tally.count > UINT64_MAX / OUTCOME_TALLIES_MAX)
+        return "count: too large";
+    return outcome_add_tally(reader->outcome, row->tally) ? NULL : too_many;
+}
+
+static const char *add_outage(struct saved_reader *reader, const union row *row)
+{
+    if (row->outage.back_ns != 0 && row->outage.back_ns < row->outage.down_ns)
+        return "back_ns: is before down_ns";
+    return outcome_add_outage(reader->outcome, row->outage) ? NULL : too_many;
+}
+
+static const char *add_stray(struct saved_reader *reader, const union row *row)
+{
+    return outcome_add_stray(reader->outcome, row->stray) ? NULL : too_many;
+}
+
+static const char *add_user(struct saved_reader *reader, const union row *row)
+{
+    struct user_log *log = &reader->outcome->user_log;
+    if (log->count == USER_ROWS_MAX)
+        return too_many;
+    *array_add(log->rows, log->count, log->cap) = row->user;
+    return row->user.from_ns > row->user.to_ns ? "to_ns: is before from_ns" : NULL;
+}
+
+enum kind {
+    PHASE,
+    FAULT,
+    EVENT,
+    LOSS,
+    TABLE,
+    SAMPLE,
+    LEDGER,
+    SCAN,
+    RESCAN,
+    ITEM,
+    SWITCH,
+    COUNTS,
+    TALLY,
+    OUTAGE,
+    STRAY
+};
+
+static const struct {
+    const char *type;
+    const struct line_field *fields;
+    const char *(*add)(struct saved_reader *reader, const union row *row);
+} kinds[] = {
+    [PHASE] = {"phase", phase_fields, add_phase},
+    [FAULT] = {"fault", fault_fields, add_fault},
+    [EVENT] = {"event", event_fields, add_event},
+    [LOSS] = {"loss", loss_fields, add_loss},
+    [TABLE] = {"table", table_fields, add_table},
+    [SAMPLE] = {"sample", time_fields, add_sample},
+    [LEDGER] = {"ledger", row_fields, add_ledger},
+    [SCAN] = {"scan", scan_fields, add_scan},
+    [RESCAN] = {"rescan", scan_fields, add_rescan},
+    [ITEM] = {"item", item_fields, add_item},
+    [SWITCH] = {"switch", user_fields, add_user},
+    [COUNTS] = {"home_counts", counts_fields, add_counts},
+    [TALLY] = {"home_tally", tally_fields, add_tally},
+    [OUTAGE] = {"home_outage", outage_fields, add_outage},
+    [STRAY] = {"home_stray", stray_fields, add_stray},
+};
+
+/* ---- Writing ---- */
+
+static void write_rows(struct saved_sink *sink, enum kind kind, const void *rows, uint32_t count,
+                       size_t size)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        saved_line_begin(sink, kinds[kind].type, kinds[kind].fields, (const char *)rows + i * size);
+        saved_line_end(sink);
+    }
+}
+
+#define WRITE_ROWS(sink, kind, rows, count) write_rows(sink, kind, rows, count, sizeof(*(rows)))
+
+static void write_sample(struct saved_sink *sink, const struct outcome_sample *sample)
+{
+    saved_line_begin(sink, kinds[SAMPLE].type, time_fields, sample);
+    for (uint8_t i = 0; i < sink->lines.cluster->region_count; i++) {
+        buf_append_text(&sink->to, i == 0 ? ",\"regions\":[{" : "},{");
+        line_write(&sink->lines, sample_fields, &sample->region[i], true, &sink->to);
+    }
+    buf_append_text(&sink->to, "}]");
+    saved_line_end(sink);
+}
+
+static void write_scans(struct saved_sink *sink, enum kind kind, const struct converge_scan *scans,
+                        uint32_t count)
+{
+    for (uint32_t i = 0; i < count; i++) {
+        WRITE_ROWS(sink, kind, &scans[i], 1);
+        WRITE_ROWS(sink, ITEM, scans[i].items, scans[i].count);
+    }
+}
+
+void event_lines_write(const struct outcome *outcome, struct saved_sink *sink)
+{
+    const struct outcome_homes *homes = &outcome->homes;
+    buf_printf(&sink->to, "{\"type\":\"run\",\"format\":%d", SAVED_FORMAT);
+    line_write(&sink->lines, run_fields, outcome, false, &sink->to);
+    saved_line_end(sink);
+    WRITE_ROWS(sink, PHASE, outcome->phases, outcome->phase_count);
+    WRITE_ROWS(sink, FAULT, outcome->faults, outcome->fault_count);
+    WRITE_ROWS(sink, EVENT, outcome->events, outcome->event_count);
+    WRITE_ROWS(sink, LOSS, outcome->disk_losses, outcome->disk_loss_count);
+    WRITE_ROWS(sink, TABLE, outcome->tables, outcome->table_count);
+    WRITE_ROWS(sink, SWITCH, outcome->user_log.rows, outcome->user_log.count);
+    WRITE_ROWS(sink, COUNTS, &homes->counts, homes->counted);
+    WRITE_ROWS(sink, TALLY, homes->counts.tallies, homes->counts.tally_count);
+    WRITE_ROWS(sink, OUTAGE, homes->outages, homes->outage_count);
+    WRITE_ROWS(sink, STRAY, homes->strays, homes->stray_count);
+    for (uint32_t i = 0; i < outcome->sample_count; i++)
+        write_sample(sink, &outcome->samples[i]);
+    WRITE_ROWS(sink, LEDGER, outcome->ledger, outcome->ledger_count);
+    write_scans(sink, SCAN, outcome->scans, outcome->scan_count);
+    write_scans(sink, RESCAN, outcome->rescans, outcome->rescan_count);
+}
+
+/* ---- Reading ---- */
+
+static bool read_run(struct saved_reader *reader, json_t *line, struct buf *why)
+{
+    struct outcome *outcome = reader->outcome;
+    uint64_t format;
+    const json_t *began = json_object_get(line, "began_ns");
+    if (!saved_take_number(line, "format", UINT32_MAX, &format))
+        return text_fail(why, "format: expected a whole number");
+    if (format != SAVED_FORMAT)
+        return text_fail(why,
+                         "format: expected %d, which is what this version reads; %" PRIu64
+                         " is of another one%s",
+                         SAVED_FORMAT, format,
+                         format == 1 ? ", whose files do not tell whether they are whole" : "");
+    if (began == NULL || !line_u64_read(began, (uint64_t)INT64_MAX, &reader->lines.began_ns))
+        return text_fail(why, "began_ns: expected a whole number below 2^63");
+    if (!line_read(&reader->lines, run_fields, line, outcome, why))
+        return false;
+    if (outcome->ended_ns < outcome->began_ns)
+        return text_fail(why, "ended_ns: is before began_ns");
+    outcome->phases = arena_array(&outcome->arena, struct outcome_phase, SCENARIO_PHASES_MAX);
+    outcome->scans = arena_array(&outcome->arena, struct converge_scan, SCENARIO_REGIONS_MAX);
+    outcome->rescans = arena_array(&outcome->arena, struct converge_scan, SCENARIO_REGIONS_MAX);
+    reader->begun = true;
+    return true;
+}
+
+static bool take_regions(const struct lines *lines, json_t *line, struct outcome_sample *sample,
+                         struct buf *why)
+{
+    static const char problem[] = "regions: expected a list with an object for each Region";
+    json_t *list = json_object_get(line, "regions");
+    if (json_array_size(list) != lines->cluster->region_count)
+        return text_fail(why, "%s", problem);
+    for (size_t i = 0; i < json_array_size(list); i++) {
+        if (!json_is_object(json_array_get(list, i)))
+            return text_fail(why, "%s", problem);
+        if (!line_read(lines, sample_fields, json_array_get(list, i), &sample->region[i], why))
+            return false;
+    }
+    json_object_del(line, "regions");
+    return true;
+}
+
+bool event_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why)
+{
+    bool first = strcmp(type, "run") == 0;
+    if (first == reader->begun)
+        return text_fail(why, "%s",
+                         first ? "type: a second run" : "type: the first line must be a run");
+    if (first)
+        return read_run(reader, line, why);
+    size_t kind = 0;
+    while (kind < array_len(kinds) && strcmp(type, kinds[kind].type) != 0)
+        kind++;
+    if (kind != ITEM && reader->items_left > 0)
+        return text_fail(why, "fewer items than their scan says");
+    if (strcmp(type, "end") == 0)
+        return saved_end_read(&reader->events, line, why);
+    if (kind == array_len(kinds))
+        return text_fail(
+            why, "type: expected run, phase, fault, event, loss, table, sample, ledger, scan, "
+                 "rescan, item or end");
+    if (kind > COUNTS && !reader->outcome->homes.counted)
+        return text_fail(why, "type: expected home_counts first");
+    union row row;
+    memset(&row, 0, sizeof(row));
+    if ((kind == SAMPLE && !take_regions(&reader->lines, line, &row.sample, why)) ||
+        !line_read(&reader->lines, kinds[kind].fields, line, &row, why))
+        return false;
+    const char *problem = kinds[kind].add(reader, &row);
+    return problem == NULL || text_fail(why, "%s", problem);
+}

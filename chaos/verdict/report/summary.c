@@ -1,0 +1,283 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gathers the notes of a judged run, and puts them in the order in which they are shown. This file
+ * also finds the last ones: each limit, and the reasons for the verdict. */
+
+#include "chaos/verdict/report/summary.h"
+
+#include <math.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/report.h"
+#include "conflict/base/alloc.h"
+
+static const char *const parts[] = {
+    [NOTE_KIND_HEADLINE] = "headline", [NOTE_KIND_REMARK] = "headline",
+    [NOTE_KIND_EVENT] = "timeline",    [NOTE_KIND_FIGURE] = "figures",
+    [NOTE_KIND_WARNING] = "figures",   [NOTE_KIND_DOUBT] = "figures",
+    [NOTE_KIND_LIMIT] = "limits",      [NOTE_KIND_VERDICT] = "verdict"};
+
+static void set_text(json_t *note, const char *member, const char *text)
+{
+    json_object_set_new(note, member, text_json_new(text));
+}
+
+static void add_to_list(json_t *note, const char *member, const char *text)
+{
+    if (text != NULL && json_object_get(note, member) == NULL)
+        json_object_set_new(note, member, json_array());
+    if (text != NULL && !note_has(note, member, text))
+        json_array_append_new(json_object_get(note, member), json_string(text));
+}
+
+/* ---- Adding ---- */
+
+json_t *summary_take(struct summary *summary, enum note_code code, json_t *note)
+{
+    enum note_kind kind = note_rows[code].kind;
+    json_t *kept = NULL;
+    if (note == NULL)
+        return NULL;
+    json_each(each, summary->notes)
+        if ((kind == NOTE_KIND_DOUBT || code == NOTE_DIRECT_WRITES) &&
+            json_has_text(each, "code", json_get_text(note, "code")))
+            kept = each;
+    if (kept == NULL) {
+        bool of_limit = kind == NOTE_KIND_DOUBT && strcmp(summary->topic, "verdict") == 0;
+        set_text(note, "part", parts[of_limit ? NOTE_KIND_LIMIT : kind]);
+        json_array_append(summary->notes, kept = note);
+    }
+    json_decref(note);
+    add_to_list(kept, "topics", summary->topic);
+    add_to_list(kept, "about", summary->about);
+    return kept;
+}
+
+json_t *summary_add(struct summary *summary, enum note_code code, json_t *const *arguments)
+{
+    return summary_take(summary, code, note_make(code, arguments));
+}
+
+struct phrase summary_moment(const struct outcome *outcome, uint64_t at_ns)
+{
+    if (outcome->ongoing)
+        return text_phrase("%.10s", strchr(text_date(facts_wall_ms(outcome, at_ns)).text, 'T') + 1);
+    return text_phrase("%.1f s", (double)(int64_t)(at_ns - outcome->began_ns) / 1e9);
+}
+
+void summary_date(struct summary *summary, uint64_t at_ns, json_t *note)
+{
+    set_text(note, "label", summary_moment(summary->outcome, at_ns).text);
+    json_object_set_new(note, "at_ns", json_integer((int64_t)(at_ns - summary->outcome->began_ns)));
+}
+
+json_t *summary_figure(const struct summary *summary, enum scenario_metric metric)
+{
+    return note_figure(metric, facts_figure(summary->outcome, metric, SCENARIO_REGION_ALL));
+}
+
+json_t *summary_events(struct summary *summary, const char *kind, enum note_code code)
+{
+    json_t *last = NULL;
+    for (uint32_t i = 0; i < summary->outcome->event_count; i++)
+        if (strcmp(summary->outcome->events[i].kind, kind) == 0)
+            last = note_add(summary, code, summary->outcome->events[i].text);
+    return last;
+}
+
+/* ---- Limits ---- */
+
+/* A kept limit does not repeat a figure that other notes have. */
+static bool is_told(const struct scenario_expect *expect)
+{
+    return expect->region == SCENARIO_REGION_ALL &&
+           (scenario_metric_info(expect->metric)->option != NULL ||
+            scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL ||
+            expect->metric == METRIC_RPO_TIME || expect->metric == METRIC_LOST_UPDATES ||
+            expect->metric == METRIC_CONVERGE);
+}
+
+static json_t *figure_of(const struct outcome *outcome, const struct outcome_expect *found)
+{
+    enum scenario_metric metric = found->expect->metric;
+    const struct facts_range range = facts_of_limit(outcome, found);
+    bool exact = facts_is_exact(metric, range);
+    if (found->holds
+            ? is_told(found->expect) || !exact || range.most == found->expect->limit
+            : !found->known && (is_told(found->expect) || !(range.least > 0 || range.most > 0)))
+        return NULL;
+    /* A figure that is rounded to its limit would seem to keep it. */
+    if (!found->holds &&
+        facts_is_exact(metric, (struct facts_range){range.least, found->expect->limit}))
+        return json_pack("{so,so,ss}", "at_least", facts_value(metric, range.least), "at_most",
+                         facts_value(metric, range.most), "text",
+                         measure_text(metric, range.least).text);
+    return note_figure(metric, range);
+}
+
+static void add_limit(struct summary *summary, struct outcome_expect *found)
+{
+    struct outcome *outcome = summary->outcome;
+    const struct scenario_expect *expect = found->expect;
+    const struct metric_info *info = scenario_metric_info(expect->metric);
+    bool of_options = outcome->of_options, given = expect->comparison == SCENARIO_AT_MOST;
+    if (of_options && !given && found->holds)
+        return; /* a drill's own limit, which asks only that the figure be measured */
+    summary->about = info->name;
+    found->note = note_add(summary,
+                           !found->known  ? NOTE_LIMIT_UNKNOWN
+                           : found->holds ? NOTE_LIMIT_KEPT
+                                          : NOTE_LIMIT_BROKEN,
+                           figure_of(outcome, found));
+    summary->about = NULL;
+    set_text(found->note, "label",
+             !of_options ? expect->text
+             : given ? outcome_text(outcome, "--%s %s", info->option, strchr(expect->text, '=') + 1)
+                     : info->name);
+    set_text(found->note, "result", facts_exit(judge_limit(outcome, found)));
+    set_text(found->note, "tone", !found->known ? "warning" : found->holds ? "good" : "bad");
+    if (!found->known ||
+        (!found->holds && !facts_is_exact(expect->metric, facts_of_limit(outcome, found))))
+        summary_explain(summary, expect);
+}
+
+/* The writes of this kind that may be missing, unless a limit is about them. */
+static uint64_t count_unlimited(const struct outcome *outcome, enum scenario_metric metric)
+{
+    double count;
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        uint8_t limited = outcome->expects[i].expect->metric;
+        bool of_rpo = limited == METRIC_RPO_ITEMS || limited == METRIC_RPO_TIME ||
+                      limited == METRIC_RPO_BYTES;
+        if (limited == metric || limited == METRIC_MISSING ||
+            (of_rpo && metric == METRIC_RPO_COUNT))
+            return 0;
+    }
+    return measure_data(outcome, metric, &count) ? (uint64_t)count : 0;
+}
+
+/* ---- The verdict ---- */
+
+static void add_check(struct summary *summary, const struct outcome_check *found)
+{
+    if (found == NULL)
+        return;
+    const char *finding = bytes_copy_text(&summary->outcome->arena, buf_view(&found->verdict.text));
+    bool search = strcmp(found->name, "register") == 0,
+         of_homes = strcmp(found->name, "homes") == 0;
+    bool of_losses = strcmp(found->name, "journal") == 0 || strcmp(found->name, "rpo") == 0;
+    if (found->verdict.kind == VERDICT_WRONG) {
+        note_add(summary, NOTE_CHECK_FAILED, found->name, finding);
+        return;
+    }
+    note_add(summary, NOTE_CHECK_UNKNOWN, found->name, finding, search,
+             !search && !of_homes && !of_losses);
+    if (of_homes || of_losses)
+        summary_explain(summary,
+                        &(struct scenario_expect){of_homes ? METRIC_STRAYS : METRIC_MISSING,
+                                                  .region = SCENARIO_REGION_ALL});
+}
+
+static void add_failure(struct summary *summary)
+{
+    const struct outcome_fault *dud = judge_dud(summary->outcome);
+    struct buf target cleanup(buf_deinit) = {0};
+    if (note_add(summary, NOTE_RUN_FAILED, summary->outcome->harness) != NULL || dud == NULL)
+        return;
+    outcome_fault_print(dud, &target);
+    note_add(summary, dud->refused ? NOTE_FAULT_REFUSED : NOTE_FAULT_MISSED, dud->id,
+             scenario_verb_info(dud->verb)->name, buf_text(&target), dud->evidence);
+}
+
+/* The gravest reason comes first. */
+static void add_verdict(struct summary *summary)
+{
+    struct outcome *outcome = summary->outcome;
+    uint32_t counts[OUTCOME_SLOW + 1] = {0};
+    bool cut_off = false;
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        struct outcome_expect *found = &outcome->expects[i];
+        add_limit(summary, found);
+        counts[judge_limit(outcome, found)] += found->note != NULL;
+        cut_off |= !found->holds && found->expect->metric == METRIC_EXIT_CODE && outcome->cut_off;
+    }
+    add_failure(summary);
+    const struct outcome_check *wrong = judge_disagreement(outcome);
+    add_check(summary, wrong != NULL ? wrong : judge_first_check(outcome, VERDICT_WRONG));
+    if (outcome->exit == OUTCOME_UNKNOWN) {
+        add_check(summary, judge_first_check(outcome, VERDICT_UNKNOWN));
+        note_add(summary, NOTE_LIMITS_UNKNOWN, counts[OUTCOME_UNKNOWN]);
+        if (outcome->incomplete != NULL)
+            note_add(summary, NOTE_INCOMPLETE);
+    }
+    if (cut_off && outcome->stopped == NULL)
+        note_add(summary, NOTE_PROGRAM_CUT_OFF);
+    note_add(summary, NOTE_LIMITS_BROKEN, counts[OUTCOME_WRONG] + counts[OUTCOME_SLOW]);
+    note_add(summary, NOTE_STOPPED, outcome->stopped);
+    for (uint32_t i = 0; i < outcome->phase_count; i++)
+        note_add(summary, NOTE_PHASE_TIMED_OUT,
+                 outcome->phases[i].timed_out ? outcome->phases[i].name : NULL);
+    if (outcome->exit == OUTCOME_PASS &&
+        note_add(summary, NOTE_UNLIMITED,
+                 count_unlimited(outcome, METRIC_RPO_COUNT) +
+                     count_unlimited(outcome, METRIC_LOST_UPDATES),
+                 outcome->of_options ? "--missing 0" : "`missing: 0` to `expect`") == NULL)
+        note_add(summary, NOTE_PASSED, counts[OUTCOME_PASS]);
+    json_each(note, summary->notes)
+        if (note_has(note, "part", "verdict"))
+            set_text(note, "tone", outcome->exit == OUTCOME_PASS ? "good" : "bad");
+}
+
+/* ---- All ---- */
+
+/* By part. The headline's figures precede its remarks, and the timeline goes by time. */
+static bool comes_before(const json_t *a, const json_t *b)
+{
+    size_t places[2] = {0};
+    for (size_t i = 0; i < 2; i++)
+        while (!note_has(i == 0 ? a : b, "part", parts[places[i]]))
+            places[i]++;
+    if (places[0] != places[1])
+        return places[0] < places[1];
+    if (places[0] == NOTE_KIND_HEADLINE)
+        return note_is_headline(a) && !note_is_headline(b);
+    return json_object_get(a, "at_ns") != NULL &&
+           (json_object_get(b, "at_ns") == NULL ||
+            json_get_integer(a, "at_ns") < json_get_integer(b, "at_ns"));
+}
+
+void report_summarize(struct outcome *outcome)
+{
+    struct summary summary = {outcome, json_array(), .topic = "faults"};
+    bool struck = summary_faults(&summary);
+    summary.topic = "service";
+    summary_waits(&summary, struck);
+    summary.topic = "users";
+    summary_users(&summary);
+    summary.topic = "service";
+    summary_requests(&summary);
+    summary.topic = "missing";
+    summary_missing(&summary);
+    summary.topic = "service";
+    summary_homes(&summary);
+    summary.topic = "verdict";
+    add_verdict(&summary);
+
+    json_decref(outcome->notes);
+    outcome->notes = json_array();
+    json_each(note, summary.notes) {
+        size_t at = json_array_size(outcome->notes);
+        while (at > 0 && comes_before(note, json_array_get(outcome->notes, at - 1)))
+            at--;
+        /* Two faults may share their Region's return. */
+        if (!note_has(note, "code", "back") ||
+            !json_equal(note, json_array_get(outcome->notes, at - 1)))
+            json_array_insert(outcome->notes, at, note);
+    }
+    json_decref(summary.notes);
+    struct buf text cleanup(buf_deinit) = {0};
+    const struct phrase word = text_phrase("%s: ", facts_exit_text(outcome->exit));
+    note_join(outcome->notes, (struct note_style){word.text, .brief = true}, &text);
+    outcome->verdict = bytes_copy_text(&outcome->arena, buf_view(&text));
+}

@@ -1,0 +1,51 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_REPORT_SUMMARY_H
+#define VERDICT_REPORT_SUMMARY_H
+
+/* The parts of report_summarize. Each finds the notes that apply to one subject of a run. None
+ * writes a word: note_map.h has them all. */
+
+#include "chaos/verdict/report/note.h"
+
+struct summary {
+    struct outcome *outcome;
+    json_t *notes;     /* in the order in which they were found */
+    const char *topic; /* of the next notes: "faults", "service", "users", "missing" or "verdict" */
+    const char *about; /* the measurement that is being explained; or NULL */
+};
+
+/* As note_new, but the summary keeps the note. A doubt is added once. */
+#define note_add(summary, ...) summary_add(summary, NOTE_ARGUMENTS(__VA_ARGS__))
+json_t *summary_add(struct summary *summary, enum note_code code, json_t *const *arguments);
+/* Takes a note of that code, or NULL. */
+json_t *summary_take(struct summary *summary, enum note_code code, json_t *note);
+/* Gives a note of the timeline its time. Takes NULL. */
+void summary_date(struct summary *summary, uint64_t at_ns, json_t *note);
+/* "5.0 s" of a run; "12:00:05.0" of a running cluster, in UTC. */
+struct phrase summary_moment(const struct outcome *outcome, uint64_t at_ns);
+/* Of the whole run, as an argument. */
+json_t *summary_figure(const struct summary *summary, enum scenario_metric metric);
+/* Adds the note `code` for each event of that kind, and returns the last. */
+json_t *summary_events(struct summary *summary, const char *kind, enum note_code code);
+
+/* Returns whether anything has struck the cluster. */
+bool summary_faults(struct summary *summary);
+void summary_waits(struct summary *summary, bool struck);
+void summary_requests(struct summary *summary);
+void summary_users(struct summary *summary);
+void summary_missing(struct summary *summary);
+void summary_homes(struct summary *summary);
+
+/* summary_doubts.c: says why a figure is a range or unknown, and what to do. */
+void summary_explain(struct summary *summary, const struct scenario_expect *ask);
+/* The same for a figure of the whole run; nothing if that is exact. */
+void summary_explain_range(struct summary *summary, enum scenario_metric metric);
+/* Why the missing writes are not all known. */
+json_t *summary_explain_losses(struct summary *summary, enum scenario_metric metric);
+/* Why some requests are not known; nothing if all are. */
+void summary_explain_requests(struct summary *summary);
+
+/* The Region of the gravest fault that struck one Region alone; else the first. */
+uint8_t summary_struck_region(const struct outcome *outcome);
+
+#endif

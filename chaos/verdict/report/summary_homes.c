@@ -1,0 +1,83 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* What a run has found of home Regions, of the order of its operations, and of the Regions' items
+ * in the end. */
+
+#include "chaos/verdict/report/summary.h"
+
+#include <math.h>
+
+#include "chaos/verdict/judge/measure.h"
+
+static void add_outage(struct summary *summary, uint32_t index)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct takeover_outage *outage = &outcome->homes.outages[index];
+    const struct takeover_times *times = &outcome->homes.times[index];
+    const char *home = facts_region(outcome, outage->home);
+    if (times->first != NULL)
+        summary_date(
+            summary, times->first->first_ns,
+            note_add(summary, NOTE_TAKEOVER, facts_region(outcome, times->first->region), home));
+    if (outcome->history.versions == NULL || outage->back_ns == 0 ||
+        outcome->lost_regions >> outage->home & 1)
+        return;
+    const struct delayed_writes delayed = delayed_count(
+        &outcome->history, &outcome->missing, outcome->scenario->cluster.region[outage->home].id,
+        outage->down_ns, outage->back_ns);
+    note_add(summary, NOTE_DELAYED, delayed.count, delayed.unknown > 0, home, delayed.overwritten);
+}
+
+static void add_homes(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct outcome_homes *homes = &outcome->homes;
+    uint64_t counts[HOME_CLASS_COUNT];
+    for (enum home_class class = 0; class < HOME_CLASS_COUNT; class ++)
+        counts[class] = measure_home_writes(outcome, class);
+    note_add(summary, NOTE_HOME_COUNTS, homes->counts.partial != 0, counts[HOME_AT_HOME],
+             counts[HOME_STRAY], counts[HOME_FAILOVER], counts[HOME_SETTLING], counts[HOME_NO_RULE],
+             counts[HOME_FORWARDED]);
+    bool took_over = !isnan(facts_figure(outcome, METRIC_TAKEOVER, SCENARIO_REGION_ALL).least);
+    bool came_back = !isnan(facts_figure(outcome, METRIC_FAILBACK, SCENARIO_REGION_ALL).least);
+    if (took_over)
+        note_add(summary, NOTE_HOME_TIMES, summary_figure(summary, METRIC_TAKEOVER), came_back,
+                 summary_figure(summary, METRIC_FAILBACK));
+    summary_explain_range(summary, METRIC_STRAYS);
+    if (took_over)
+        summary_explain_range(summary, METRIC_TAKEOVER);
+    if (came_back)
+        summary_explain_range(summary, METRIC_FAILBACK);
+    if (homes->outage_count > 0)
+        add_outage(summary, homes->outage_count - 1);
+    if (homes->stray_count > 0)
+        note_add(summary, NOTE_FIRST_STRAY, homes->strays[0].text);
+}
+
+static void add_convergence(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    double equal, ns = 0;
+    bool misleads = outcome_has_event(outcome, OUTCOME_UNREADABLE);
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        misleads |= outcome_has_departed(&outcome->tables[i]);
+    if (!measure_data(outcome, METRIC_CONVERGED, &equal))
+        return;
+    bool timed = outcome->converged_ns != 0 && outcome->healed_ns != 0 &&
+                 !measure_converge_is_bound(outcome) && measure_data(outcome, METRIC_CONVERGE, &ns);
+    if (equal == 0)
+        note_add(summary, NOTE_DIVERGED);
+    else if (!misleads && !outcome->of_options)
+        note_add(summary, NOTE_CONVERGED, note_duration(timed ? (uint64_t)ns : 0));
+}
+
+void summary_homes(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    double ordered;
+    if (outcome->homes.counted)
+        add_homes(summary);
+    if ((outcome->scenario->cluster.mode == SCENARIO_STRONG || outcome->has_journal) &&
+        measure_data(outcome, METRIC_LINEARIZABLE, &ordered))
+        note_add(summary, ordered != 0 ? NOTE_LINEARIZABLE : NOTE_NOT_LINEARIZABLE);
+    add_convergence(summary);
+}

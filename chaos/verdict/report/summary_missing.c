@@ -1,0 +1,290 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Which acknowledged writes are missing. A program's writes are named from its list; a built-in
+ * workload has only the checkers' figures. The headline counts the writes that are lost for good or
+ * overwritten already. Its remarks tell all other harm, so that a line of zeros hides none. */
+
+#include "chaos/verdict/report/summary.h"
+
+#include <math.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/findings.h"
+#include "chaos/verdict/report/lost.h"
+
+enum { NAMED_MAX = 3, TABLES_MAX = 6 };
+
+/* ---- The headline ---- */
+
+/* Of a running cluster, where these writes may still return, or are not overwritten yet. */
+static uint32_t count_open(const struct outcome *outcome, uint32_t reasons)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < outcome->missing.count && outcome->ongoing; i++)
+        count += lost_is_in(&outcome->missing.at[i], reasons);
+    return count;
+}
+
+static struct facts_range without(const struct outcome *outcome, enum scenario_metric metric,
+                                  uint32_t count)
+{
+    const struct facts_range all = facts_figure(outcome, metric, SCENARIO_REGION_ALL);
+    return (struct facts_range){all.least - count,
+                                judge_is_incomplete(outcome) ? NAN : all.most - count};
+}
+
+static void add_headline(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    uint32_t stranded = count_open(outcome, LOST_DOWN), pending = count_open(outcome, LOST_PENDING);
+    const struct facts_range lost = without(outcome, METRIC_RPO_COUNT, stranded);
+    struct facts_range age = facts_figure(outcome, METRIC_RPO_TIME, SCENARIO_REGION_ALL);
+    uint64_t oldest_ns = 0;
+    for (uint32_t i = 0; i < outcome->missing.count; i++)
+        if (lost_is_in(&outcome->missing.at[i], LOST_FOR_GOOD))
+            numbers_raise(&oldest_ns, outcome->missing.at[i].age_ns);
+    if (stranded > 0 && !isnan(age.least))
+        age = (struct facts_range){(double)oldest_ns,
+                                   age.least == age.most ? (double)oldest_ns : NAN};
+    if (!isfinite(lost.most) && !(lost.least > 0))
+        note_add(summary, NOTE_LOST_UNKNOWN);
+    else
+        note_add(summary, NOTE_LOST, note_figure(METRIC_RPO_COUNT, lost),
+                 lost.least > 0 && !isnan(age.least), note_figure(METRIC_RPO_TIME, age));
+    note_add(summary, NOTE_OVERWRITTEN,
+             note_figure(METRIC_LOST_UPDATES, without(outcome, METRIC_LOST_UPDATES, pending)));
+    json_each(note, summary->notes) /* `tidemark rpo` counts these writes too */
+        if (stranded + pending > 0 && note_is_headline(note) && note_has(note, "topics", "missing"))
+            json_object_set_new(note, "listed", json_true());
+    note_add(summary, outcome_has_event(outcome, OUTCOME_AWS_KEY) ? NOTE_UNREADABLE : NOTE_STRANDED,
+             stranded);
+    if (stranded > 0 && count_open(outcome, LOST_FOR_GOOD) > 0)
+        note_add(summary, NOTE_RPO_OF_BOTH, summary_figure(summary, METRIC_RPO_TIME));
+    note_add(summary, NOTE_PENDING, pending);
+}
+
+/* ---- Writes ---- */
+
+/* Returns whether it has left some out. */
+static bool add_items(struct summary *summary, uint32_t reasons, enum note_code code)
+{
+    const struct outcome *outcome = summary->outcome;
+    struct lost_group group;
+    lost_group(outcome, reasons, &group);
+    uint32_t rest = group.writes, shown = 0;
+    bool cut = false;
+    for (; shown < group.table_count && shown < TABLES_MAX; shown++) {
+        json_t *note = summary_take(summary, code, lost_items(&group, code, shown, NAMED_MAX));
+        cut |= json_get_whole(note, "more") > 0;
+        rest -= group.tables[shown].writes;
+    }
+    note_add(summary, NOTE_MORE_ITEMS, rest, group.table_count - shown);
+    if (code == NOTE_LOST_ITEMS)
+        summary_take(summary, NOTE_ITEMS_NOW, lost_states(&group));
+    if (code == NOTE_STRANDED_ITEMS && group.writes > 0)
+        note_add(summary, NOTE_HELD_BY, group.held_by_some,
+                 lost_holders(outcome, NULL, group.held_by), group.or_witness);
+    if ((reasons & LOST_RPO) != 0 && group.writes > 0 && measure_has_forced_split(outcome))
+        note_add(summary, NOTE_IN_FORCED_OUT);
+    return cut || rest > 0;
+}
+
+static void add_writes(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct missing_writes *missing = &outcome->missing;
+    double unexplained = 0;
+    size_t first = json_array_size(summary->notes);
+    bool cut = add_items(summary, outcome->ongoing ? LOST_FOR_GOOD : LOST_RPO, NOTE_LOST_ITEMS);
+    cut |= outcome->ongoing && add_items(summary, LOST_DOWN, NOTE_STRANDED_ITEMS);
+    cut |= add_items(summary, LOST_CONFLICT, NOTE_OVERWRITTEN_ITEMS);
+    cut |= add_items(summary, LOST_LATE, NOTE_LATE_ITEMS);
+    cut |= add_items(summary, LOST_PENDING, NOTE_PENDING_ITEMS);
+    cut |= add_items(summary, LOST_DOUBTFUL, NOTE_DOUBTFUL_ITEMS);
+    cut |= add_items(summary, LOST_UNEXPLAINED, NOTE_UNEXPLAINED_ITEMS);
+    if (cut && outcome->ongoing)
+        note_add(summary, NOTE_FULL_LIST);
+    for (size_t i = first; i < json_array_size(summary->notes); i++)
+        json_object_set_new(json_array_get(summary->notes, i), "listed", json_true());
+    if (measure_data(outcome, METRIC_LOST_OTHER, &unexplained))
+        note_add(summary, NOTE_UNEXPLAINED, (uint64_t)unexplained);
+    if (missing->self_refused > 0)
+        note_add(summary, NOTE_SELF_REFUSED, missing->self_refused,
+                 lost_item(outcome, missing->first_self_refused, 0));
+}
+
+/* A loss that came before the Region's first write cannot have taken any. */
+static void add_untested(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    uint64_t first_ns[SCENARIO_REGIONS_MAX], lost = 0, tested = 0;
+    if (outcome->disk_loss_count == 0 || outcome->recent || outcome->resumed ||
+        judge_find_gap(outcome) != JUDGE_COMPLETE || !measure_any_write(outcome))
+        return;
+    memset(first_ns, 0xff, sizeof(first_ns));
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (op->outcome == HISTORY_OK && history_kind_writes(op->kind))
+            numbers_lower(&first_ns[history_writer(op)], op->invoke_ns);
+    }
+    for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
+        const struct outcome_loss *loss = &outcome->disk_losses[i];
+        lost |= UINT64_C(1) << loss->region;
+        tested |= (uint64_t)(first_ns[loss->region] < loss->at_ns) << loss->region;
+    }
+    note_add(summary, NOTE_LOSS_BEFORE_WRITE,
+             facts_regions_json(outcome, lost & ~tested & measure_lost(outcome)));
+}
+
+/* ---- Other findings ---- */
+
+static json_t *name_part(const struct outcome *outcome, const struct missing_finding *finding,
+                         bool standing)
+{
+    uint32_t count = 0, first = 0;
+    for (uint32_t i = finding->count; i-- > 0;)
+        if (findings_is_part(finding, i, standing)) {
+            first = i;
+            count++;
+        }
+    return lost_item(outcome, finding->op + first, count > 1 ? count - 1 : 0);
+}
+
+static void add_findings(struct summary *summary, enum missing_finding_kind kind,
+                         enum note_code code)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct history_op *ops = outcome->history.ops;
+    uint32_t sure = measure_findings(outcome, kind, false);
+    uint32_t most = sure + measure_findings(outcome, kind, true);
+    note_add(summary, code, note_figure(measure_metric_of(kind), (struct facts_range){sure, most}));
+    for (uint32_t i = 0, named = 0; i < outcome->missing.finding_count && named < NAMED_MAX; i++) {
+        const struct missing_finding *finding = &outcome->missing.findings[i];
+        if (finding->kind != kind || finding->doubtful)
+            continue;
+        uint8_t region = history_writer(&ops[finding->op]);
+        named++;
+        if (kind == MISSING_TORN)
+            note_add(summary, NOTE_TORN_ITEMS, name_part(outcome, finding, true),
+                     name_part(outcome, finding, false));
+        else if (kind == MISSING_RESURRECTED)
+            note_add(summary, NOTE_RESURRECTED_ITEM, lost_item(outcome, finding->op, 0),
+                     facts_region(outcome, region));
+        else
+            note_add(summary, NOTE_GRANTED_ITEM, lost_item(outcome, finding->op, 0),
+                     facts_regions_json(outcome,
+                                        1u << region | 1u << history_writer(&ops[finding->other])));
+    }
+    if (most > sure)
+        summary_explain_range(summary, measure_metric_of(kind));
+}
+
+/* ---- Tables ---- */
+
+static void add_lost_table(struct summary *summary, const struct outcome_table *table)
+{
+    const struct outcome *outcome = summary->outcome;
+    uint64_t relatives = 0; /* the Regions that still have another table from the same split */
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *other = &outcome->tables[i];
+        if (outcome_is_relative(table, other) && (!other->final.lost || other->final.away != 0))
+            relatives |= other->regions;
+    }
+    if (table->final.away != 0)
+        note_add(summary, NOTE_TABLE_STRANDED, table->name,
+                 lost_holders(outcome, table->id, table->final.away),
+                 facts_regions_json(outcome, relatives));
+    else if (relatives != 0)
+        note_add(summary, NOTE_TABLE_PART_LOST, table->name,
+                 facts_regions_json(outcome, table->regions),
+                 facts_regions_json(outcome, relatives));
+    else
+        note_add(summary, NOTE_TABLE_LOST, table->name,
+                 facts_regions_json(outcome, table->regions));
+}
+
+/* A lower bound: it leaves out the partitions whose numbers are not known. */
+static uint64_t count_lacking(const struct final_state *own, const struct final_state *other)
+{
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < own->log_count && i < other->log_count; i++) {
+        const struct vv *known = &other->logs[i].known;
+        for (uint32_t j = 0; j < known->count && !own->logs[i].partial; j++)
+            count += vv_count_lacking(&own->logs[i].known, known->at[j].origin, known->at[j].seq);
+    }
+    return count;
+}
+
+static void add_departure(struct summary *summary, const struct outcome_table *table)
+{
+    const struct outcome *outcome = summary->outcome;
+    uint64_t most = 0, holders = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *other = &outcome->tables[i];
+        uint64_t count =
+            outcome_is_relative(table, other) ? count_lacking(&table->final, &other->final) : 0;
+        holders = count > most ? other->regions : holders;
+        numbers_raise(&most, count);
+    }
+    note_add(summary, table->final.forced_splits > 0 ? NOTE_FORCED_OUT : NOTE_DEPARTED, table->name,
+             facts_regions_json(outcome, table->regions), __builtin_popcountll(table->regions) > 1,
+             most, facts_regions_json(outcome, holders));
+}
+
+static void add_tables(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    uint64_t lost = 0, departed = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *table = &outcome->tables[i];
+        if (outcome_table_is_lost(table) && lost++ < NAMED_MAX)
+            add_lost_table(summary, table);
+        if (outcome_has_departed(table) && departed++ < NAMED_MAX)
+            add_departure(summary, table);
+    }
+    note_add(summary, NOTE_MORE_TABLES, numbers_since(NAMED_MAX, lost));
+    note_add(summary, NOTE_MORE_DEPARTED, numbers_since(NAMED_MAX, departed));
+}
+
+/* ---- What was judged ---- */
+
+static void add_scope(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    json_t *tables = json_array();
+    double judged;
+    if (outcome->recent)
+        note_add(summary, NOTE_ONLY_RECENT, note_duration(outcome->ended_ns - outcome->began_ns));
+    else if (outcome->resumed)
+        note_add(summary, NOTE_ONLY_SINCE_START);
+    if (outcome->left_out_regions != 0)
+        note_add(summary, NOTE_ONLY_REGIONS,
+                 facts_regions_json(outcome, ~outcome->left_out_regions));
+    for (uint32_t i = 0; i < outcome->tally.table_count; i++)
+        json_array_append_new(tables, text_json_new(outcome->tally.tables[i]));
+    note_add(summary, NOTE_ONLY_TABLES, tables, outcome->tally.left_out);
+    bool counted = outcome->region_rpo_count != UINT64_MAX &&
+                   measure_known(outcome, METRIC_RPO_COUNT, &judged);
+    note_add(summary, NOTE_DIRECT_WRITES, outcome->direct_writes,
+             counted ? numbers_since((uint64_t)judged, outcome->region_rpo_count) : 0);
+}
+
+void summary_missing(struct summary *summary)
+{
+    struct outcome *outcome = summary->outcome;
+    add_headline(summary);
+    add_tables(summary);
+    add_writes(summary);
+    add_findings(summary, MISSING_RESURRECTED, NOTE_RESURRECTED);
+    add_findings(summary, MISSING_TORN, NOTE_TORN);
+    add_findings(summary, MISSING_GRANTED_TWICE, NOTE_GRANTED_TWICE);
+    add_untested(summary);
+    add_scope(summary);
+    summary_explain_range(summary, METRIC_RPO_COUNT);
+    summary_explain_range(summary, METRIC_LOST_UPDATES);
+    if (judge_is_incomplete(outcome))
+        outcome->incomplete =
+            json_get_text(summary_explain_losses(summary, METRIC_MISSING), "text");
+}

@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* With a service: why its users had errors, how long several Regions took writes, and what the
+ * switch did. */
+
+#include "chaos/verdict/report/summary.h"
+
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/lost.h"
+
+/* The evidence of the failover time. */
+static void add_cause(struct summary *summary, const struct user_period *period)
+{
+    const struct outcome *outcome = summary->outcome;
+    const char *region = facts_region(outcome, period->region);
+    const struct service_settings *service = &outcome->scenario->service;
+    uint64_t notice_ns = service->threshold * service->interval_ns;
+    bool reacted = period->reaction != USER_GOOD;
+    if (!reacted || __builtin_popcountll(period->regions) > 1)
+        note_add(summary, NOTE_USER_PERIOD, facts_regions_json(outcome, period->regions));
+    if (reacted) {
+        note_add(summary, period->reaction == USER_OFF ? NOTE_SWITCHED_OFF : NOTE_FOUND_UNHEALTHY,
+                 region, note_duration(period->reaction_ns - period->span.from_ns));
+        note_add(summary, period->moved ? NOTE_USERS_MOVED : NOTE_ERRORS_WENT_ON,
+                 note_duration(period->span.to_ns - period->reaction_ns));
+    }
+    if (period->nowhere)
+        note_add(summary, NOTE_NO_REGION_LEFT);
+    if (period->given_up && !period->nowhere)
+        note_add(summary, NOTE_STRAGGLERS, region);
+    else if (!reacted && service->policy == SERVICE_MANUAL)
+        note_add(summary, NOTE_MANUAL_POLICY);
+    else if (!reacted && period->stayed_healthy &&
+             period->span.to_ns - period->span.from_ns < notice_ns)
+        note_add(summary, NOTE_TOO_BRIEF, note_duration(notice_ns));
+    else if (!reacted && period->stayed_healthy)
+        note_add(summary, NOTE_STAYED_HEALTHY, region);
+}
+
+static void add_requests(struct summary *summary)
+{
+    const struct user_figures *users = &summary->outcome->users;
+    const uint64_t *counts = users->counts;
+    note_add(summary, NOTE_USER_ERRORS, users->bad, users->good + users->bad, counts[USER_FAILED],
+             counts[USER_UNANSWERED], counts[USER_REFUSED], users->period_count,
+             users->period_count > 1 ? summary_figure(summary, METRIC_USER_OUTAGE) : NULL);
+    note_add(summary, NOTE_USERS_SERVED, users->bad == 0 ? users->good : 0);
+    note_add(summary, NOTE_CLIENT_ERRORS, counts[USER_CLIENT_ERROR]);
+    note_add(summary, NOTE_USERS_UNJUDGED,
+             counts[USER_WAITING] + counts[USER_LEFT] + counts[USER_UPGRADED], counts[USER_WAITING],
+             counts[USER_LEFT], counts[USER_UPGRADED]);
+}
+
+static void add_overlap(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct user_figures *users = &outcome->users;
+    uint32_t within = 0, next = 0;
+    for (uint32_t i = 0; i < outcome->missing.count; i++) { /* in the order of their answers */
+        const struct missing_write *write = &outcome->missing.at[i];
+        uint64_t at_ns = outcome->history.ops[write->op].return_ns;
+        while (next < users->overlap_count && users->overlaps[next].to_ns < at_ns)
+            next++;
+        within += lost_is_in(write, LOST_OVERWRITTEN) && next < users->overlap_count &&
+                  users->overlaps[next].from_ns <= at_ns;
+    }
+    if (users->overlap_ns > 0)
+        note_add(summary, NOTE_BOTH_WROTE, facts_regions_json(outcome, users->overlap_regions),
+                 summary_figure(summary, METRIC_BOTH_WROTE));
+    note_add(summary, NOTE_OVERLAP_COST, within);
+    if (users->overlap_ns > 0 || users->move_doubt != USER_SURE)
+        summary_explain_range(summary, METRIC_BOTH_WROTE);
+}
+
+/* What came of the Region's last change to `kind`, which is USER_OFF or USER_UNHEALTHY. Its rows up
+ * to the first on routing only hold its state at the log's start. */
+static enum note_code effect_of(const struct outcome *outcome, uint8_t region, enum user_kind kind)
+{
+    const struct service_settings *service = &outcome->scenario->service;
+    const bool by_health = service->policy != SERVICE_MANUAL;
+    unsigned sick = 0, off = 0;
+    bool begun = false, routed = false, leaving = false, used = false, left = false;
+    enum note_code effect = NOTE_HEALTH_UNCHANGED;
+    user_log_each(row, &outcome->user_log) {
+        user_row_track(row, USER_UNHEALTHY, &sick);
+        user_row_track(row, USER_OFF, &off);
+        bool own = row->region == region;
+        used |= own && user_is_request(row->kind);
+        if (own && (row->kind == USER_ROUTED || row->kind == USER_DRAINED)) {
+            begun = true;
+            routed = row->kind == USER_ROUTED;
+            left |= !routed;
+            used &= !routed || leaving;
+        }
+        leaving &= !own || row->kind != kind - 1; /* it is on or healthy again */
+        if (own && row->kind == kind && begun && row->to_ns >= outcome->began_ns) {
+            leaving = routed && (by_health || kind == USER_OFF);
+            left = false;
+            effect = routed ? NOTE_NOBODY_MOVED : NOTE_HAD_NO_USERS;
+        }
+        bool nowhere = (service->regions & ~off & ~(by_health ? sick : 0)) == 0;
+        if (leaving)
+            effect = !used     ? NOTE_HAD_NO_USERS
+                     : left    ? (routed ? NOTE_USERS_RETURNED : NOTE_USERS_LEFT)
+                     : nowhere ? NOTE_NOWHERE_TO_GO
+                               : NOTE_USERS_STAYED;
+    }
+    return effect;
+}
+
+/* Leaves out what add_cause has told. */
+static void add_region(struct summary *summary, uint8_t region)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct user_period *period = &outcome->users.longest;
+    const struct user_green *green = &outcome->users.green[region];
+    const bool told = outcome->users.bad > 0 && period->region == region;
+    const char *name = facts_region(outcome, region);
+    const struct user_row *crash = NULL;
+    uint32_t failed = 0;
+    user_log_each(row, &outcome->user_log) {
+        failed += row->region == region && row->kind == USER_CHECK_FAILED;
+        crash = row->region == region && row->kind == USER_CRASHED ? row : crash;
+    }
+    if (!told || period->stayed_healthy)
+        note_add(summary, NOTE_CHECKS_FAILED, failed, name,
+                 note_new(effect_of(outcome, region, USER_UNHEALTHY)));
+    enum note_code off = effect_of(outcome, region, USER_OFF);
+    if (off != NOTE_HEALTH_UNCHANGED && (!told || period->reaction != USER_OFF))
+        note_add(summary, NOTE_ROUTE_OFF, name, note_new(off));
+    note_add(summary, NOTE_FALSE_GREEN, green->bad == 0 ? 0 : 100 * green->bad / green->requests,
+             name, note_duration(green->span.to_ns - green->span.from_ns));
+    if (crash != NULL)
+        note_add(summary, NOTE_SERVICE_CRASHED, name, summary_moment(outcome, crash->to_ns).text);
+}
+
+void summary_users(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    if (!outcome_has_service(outcome))
+        return;
+    if (outcome->users.bad > 0)
+        add_cause(summary, &outcome->users.longest);
+    summary_explain_range(summary, METRIC_FAILOVER);
+    add_requests(summary);
+    summary_explain_range(summary, METRIC_USER_OUTAGE);
+    add_overlap(summary);
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        add_region(summary, i);
+}

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The failover time with its evidence: the two requests between which it was measured, as notes and
+ * as members of figures.json. A reader finds them in the journal by their times and keys. */
+
+#include <math.h>
+
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/lost.h"
+#include "chaos/verdict/report/report.h"
+#include "chaos/verdict/report/summary.h"
+
+/* What is known of the request at one end of a wait. NULL stands for what is not. */
+struct evidence {
+    const char *region, *operation, *table;
+    const char *key; /* in DynamoDB's JSON */
+    struct lost_work work;
+};
+
+static bool has_mark(const struct failover_mark *mark)
+{
+    return mark->op != NULL || mark->stop.stops;
+}
+
+static struct evidence evidence_of(const struct outcome *outcome, const struct history *history,
+                                   const struct failover_mark *mark)
+{
+    const struct history_op *op = mark->op;
+    const struct versions *versions = history->versions;
+    uint16_t table = op != NULL ? op->table : mark->stop.table;
+    struct evidence found = {0};
+    if (versions != NULL && table != 0 && table != HISTORY_TABLE_NONE)
+        found.table = versions->names[table].text;
+    if (op == NULL) {
+        if (__builtin_popcountll(mark->stop.regions) == 1)
+            found.region = facts_region(outcome, (uint8_t)__builtin_ctzll(mark->stop.regions));
+        return found;
+    }
+    found.region = facts_region(outcome, op->region);
+    found.operation = op->operation != 0 ? op_name((enum op_kind)(op->operation - 1))
+                                         : history_kind_text((enum history_kind)op->kind);
+    if (versions != NULL && op->key != HISTORY_KEY_NONE && !op->of_many)
+        found.key = versions->items[op->key].key;
+    found.work = lost_work(history, op);
+    return found;
+}
+
+/* How long the work had waited before the first mark. */
+static uint64_t waited_ms(const struct failover_wait *wait)
+{
+    return wait->kind == FAILOVER_OF_UNIT ? versions_work_of(wait->history, wait->from.op).waited_ms
+                                          : 0;
+}
+
+json_t *report_mark_json(const struct outcome *outcome, const struct failover_wait *wait,
+                         const struct failover_mark *mark)
+{
+    if (!has_mark(mark))
+        return json_null();
+    const struct evidence found = evidence_of(outcome, wait->history, mark);
+    const char *trace = found.work.trace.text;
+    return json_pack("{sI,sI,ss?,ss?,so,so?,so,ss?,sI,ss?}", "at_ns",
+                     (json_int_t)(mark->at_ns - outcome->began_ns), "at_ms",
+                     (json_int_t)facts_wall_ms(outcome, mark->at_ns), "region", found.region,
+                     "operation", found.operation, "table", text_json_new(found.table), "key",
+                     found.key == NULL ? NULL : json_loads(found.key, JSON_ALLOW_NUL, NULL), "unit",
+                     text_json_new(found.work.unit), "trace", trace[0] != 0 ? trace : NULL,
+                     "waited_ms", (json_int_t)(mark == &wait->from ? waited_ms(wait) : 0), "fault",
+                     mark->stop.verb);
+}
+
+/* ---- As notes ---- */
+
+static json_t *mark_note(const struct outcome *outcome, const struct failover_wait *wait,
+                         const struct failover_mark *mark)
+{
+    const struct evidence found = evidence_of(outcome, wait->history, mark);
+    const struct history_op *op = mark->op;
+    if (op == NULL)
+        return note_new(mark == &wait->from ? NOTE_STOP_BEGAN : NOTE_STOP_ENDED, mark->stop.verb,
+                        found.region);
+    bool named = mark == &wait->from || wait->kind != FAILOVER_OF_UNIT; /* both have one unit */
+    return note_new(
+        rto_has_hung(op)      ? NOTE_REQUEST_HUNG
+        : history_is_good(op) ? NOTE_REQUEST_GOOD
+                              : NOTE_REQUEST_FAILED,
+        found.operation,
+        found.key != NULL ? lost_key_new(wait->history->versions, op->key, found.key) : NULL,
+        found.key == NULL ? found.table : NULL, found.region, named ? found.work.unit : NULL,
+        named && found.work.unit == NULL ? found.work.trace.text : NULL);
+}
+
+/* Takes `bound`. */
+static void add_wait(struct summary *summary, const struct failover_wait *wait, json_t *bound)
+{
+    json_t *from = mark_note(summary->outcome, wait, &wait->from);
+    json_t *waited = note_duration(waited_ms(wait) * 1000000);
+    if (wait->from.op != NULL && wait->from.op == wait->to.op)
+        note_add(summary, NOTE_WAIT_OF_ONE, bound, from, waited);
+    else
+        note_add(summary, NOTE_WAIT, bound, waited, from,
+                 mark_note(summary->outcome, wait, &wait->to));
+}
+
+static void add_evidence(struct summary *summary, bool exact)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct failover_wait *least = &outcome->failover.time.least;
+    const struct failover_wait *most = &outcome->failover.time.most;
+    bool tells_least = !exact && least->ns > RTO_FAST_NS; /* a shorter one is mostly a latency */
+    if (tells_least && has_mark(&least->to))
+        add_wait(summary, least, note_new(NOTE_AT_LEAST));
+    if (!has_mark(&most->from) || most->doubt == FAILOVER_CUT_OFF)
+        return;
+    if (most->ns >= RTO_UNKNOWN || !has_mark(&most->to)) {
+        note_add(summary, NOTE_WAIT_OPEN, mark_note(outcome, most, &most->from));
+        return;
+    }
+    add_wait(summary, most, exact ? NULL : note_new(NOTE_AT_MOST));
+    const struct history_op *last = most->to.op;
+    if (last != NULL && last != most->from.op && failover_is_write(last) &&
+        last->outcome == HISTORY_OK && outcome_is_program(outcome) &&
+        outcome->homes.outage_count == 0)
+        summary_date(summary, most->to.at_ns,
+                     note_add(summary, NOTE_WAIT_ENDED, facts_region(outcome, last->region)));
+}
+
+/* Whether the figure is only a latency, as nothing has made anybody fail over. */
+static bool is_none(const struct outcome *outcome, struct facts_range time, bool struck)
+{
+    if (!outcome_has_service(outcome))
+        return !struck && failover_is_latency(&outcome->failover);
+    return outcome->users.bad == 0 && !outcome->users.moved &&
+           time.most < (struck ? (double)USER_PATIENCE_NS : INFINITY);
+}
+
+void summary_waits(struct summary *summary, bool struck)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct failover_figures *waits = &outcome->failover;
+    const struct facts_range time = facts_figure(outcome, METRIC_FAILOVER, SCENARIO_REGION_ALL);
+    if (is_none(outcome, time, struck)) {
+        note_add(summary, NOTE_FAILOVER_NONE);
+        note_add(summary, outcome_has_service(outcome) ? NOTE_SLOWEST_ANSWER : NOTE_SLOWEST_WRITE,
+                 note_figure(METRIC_FAILOVER, time));
+        return;
+    }
+    if (waits->time.most.doubt == FAILOVER_NO_WRITE && waits->failures == 0 &&
+        waits->standstill.least.ns == 0)
+        note_add(summary, NOTE_FAILOVER_UNMEASURED);
+    else if (isinf(time.least))
+        note_add(summary, NOTE_FAILOVER_ENDLESS);
+    else
+        note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
+    if (failover_is_latency(waits) && waits->failures == 0)
+        note_add(summary, NOTE_NO_ERRORS);
+    else if (waits->writes > 0)
+        add_evidence(summary, facts_is_exact(METRIC_FAILOVER, time));
+    if (outcome->users.slowest_ns >= USER_PATIENCE_NS)
+        note_add(summary, NOTE_SLOWEST_ANSWER, note_duration(outcome->users.slowest_ns));
+    if (outcome_has_service(outcome))
+        return; /* summary_users goes on */
+    summary_explain_range(summary, METRIC_FAILOVER);
+    if (waits->writes > 0 && waits->time.most.ns < RTO_UNKNOWN &&
+        measure_begins_under_fault(outcome))
+        note_add(summary, NOTE_BEGAN_EARLIER);
+}

@@ -7,7 +7,7 @@
  * door, saves its resources, and stops its work when the Region stops. */
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

@@ -9,7 +9,7 @@
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/door/door_observer.h"
+#include "chaos/cluster/door/door_observer.h"
 #include "chaos/verdict/judge/outcome.h"
 #include "region/api/users.h"
 

@@ -5,7 +5,7 @@
 /* The services of chaos/aws as the owner of a cluster sees them. Each function but the first does
  * nothing for a cluster that has none. */
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 
 struct aws_service;
 struct door;

@@ -3,7 +3,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/live/render/render_internal.h"
+#include "chaos/cluster/render/render_internal.h"
 #include "chaos/tables/access/verdict.h"
 #include "chaos/tables/sources/sources.h"
 #include "chaos/tables/text_file.h"

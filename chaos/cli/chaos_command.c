@@ -17,7 +17,7 @@
 #include "chaos/campaign/campaign.h"
 #include "chaos/campaign/worker.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/live/render/render_notes.h"
+#include "chaos/cluster/render/render_notes.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"

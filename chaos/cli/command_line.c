@@ -8,7 +8,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/live/config/setting.h"
+#include "chaos/cluster/config/setting.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/zone.h"

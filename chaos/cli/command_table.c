@@ -5,11 +5,11 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/worker.h"
+#include "chaos/cluster/render/render.h"
+#include "chaos/cluster/status/diff.h"
 #include "chaos/explore/search.h"
 #include "chaos/live/control/control.h"
 #include "chaos/live/control/region_ask.h"
-#include "chaos/live/render/render.h"
-#include "chaos/live/status/diff.h"
 #include "chaos/scenario/request_fault.h"
 #include "conflict/base/alloc.h"
 #include "conflict/home.h"

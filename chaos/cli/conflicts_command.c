@@ -9,7 +9,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/live/render/render.h"
+#include "chaos/cluster/render/render.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

@@ -6,9 +6,9 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cli/command_table.h"
+#include "chaos/cluster/render/render_internal.h"
+#include "chaos/cluster/status/diff.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/render/render_internal.h"
-#include "chaos/live/status/diff.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

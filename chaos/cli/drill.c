@@ -7,7 +7,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/live/render/render_internal.h"
+#include "chaos/cluster/render/render_internal.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
 #include "conflict/base/alloc.h"

@@ -5,7 +5,7 @@
 /* `tidemark drill` takes a home Region away from a program. It writes a scenario and runs it as
  * `tidemark chaos run` does. */
 
-#include "chaos/live/config/config.h"
+#include "chaos/cluster/config/config.h"
 
 /* Times are checked texts, such as "5s". A limit that is NULL or UINT64_MAX is not set. */
 struct drill_plan {

@@ -9,9 +9,9 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/cluster/render/render.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/render/render.h"
-#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 void first_screen_print_json(const struct first_screen *screen)

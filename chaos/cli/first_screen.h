@@ -4,7 +4,7 @@
 
 /* What `tidemark up` prints before `ready`: the cluster's addresses and tables, and what to try. */
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 #include "chaos/tables/load.h"
 
 struct first_screen {

@@ -4,7 +4,7 @@
 
 /* `tidemark up`: one cluster, from its start to its end. */
 
-#include "chaos/live/config/config.h"
+#include "chaos/cluster/config/config.h"
 
 struct up_options {
     bool json;

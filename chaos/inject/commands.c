@@ -5,8 +5,8 @@
 #include "chaos/inject/commands.h"
 
 #include "chaos/aws/kms/kms.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/inject/inject_internal.h"
-#include "chaos/live/stack/stacks.h"
 #include "conflict/base/hash.h"
 
 /* The command's own fault holds if `holds`, and is over otherwise. */

@@ -11,8 +11,8 @@
 #include "chaos/base/os/handle.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/inject/inject_internal.h"
-#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -17,9 +17,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/live/cluster/cluster.h"
-#include "chaos/live/door/door.h"
-#include "chaos/postgresql/stores.h"
+#include "chaos/cluster/cluster.h"
+#include "chaos/cluster/door/door.h"
+#include "chaos/cluster/postgresql/stores.h"
 #include "chaos/scenario/scenario.h"
 #include "chaos/verdict/judge/outcome.h"
 #include "net/loop.h"

@@ -13,10 +13,10 @@
 
 #include <jansson.h>
 
+#include "chaos/cluster/door/door_faults.h"
 #include "chaos/inject/disk.h"
 #include "chaos/inject/inject.h"
 #include "chaos/inject/undo.h"
-#include "chaos/live/door/door_faults.h"
 #include "chaos/scenario/active_faults.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which faults keep a running Region from serving, so that writes elsewhere for its items are a
- * failover (chaos/live/cluster/outages.h). The cluster itself sees processes that are dead or
+ * failover (chaos/cluster/outages.h). The cluster itself sees processes that are dead or
  * paused. */
 
 #include "chaos/inject/inject_internal.h"

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The verbs that only end others: undo, heal-all, clock.reset. */
 
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/inject/inject_internal.h"
-#include "chaos/live/stack/stacks.h"
 
 static bool end_others(struct fault *fault)
 {

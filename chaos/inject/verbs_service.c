@@ -2,8 +2,8 @@
 /* The verbs that strike the user's service and its routing controls. A stack counts the faults that
  * hold, so their end leaves what a command or a call of ARC has set meanwhile. */
 
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/inject/inject_internal.h"
-#include "chaos/live/stack/stacks.h"
 
 static void count_fault(struct fault *fault, int step)
 {

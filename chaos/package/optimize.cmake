@@ -7,7 +7,7 @@
 set(hot_files
     "^(conflict|replicator|witness|net|region)/"
     "^chaos/(history|check|journal)/"
-    "^chaos/live/(door|proxy)/"
+    "^chaos/cluster/(door|proxy)/"
     "\\.pb-c\\.c$")
 set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
     "^region/(cloudwatch|format)/"

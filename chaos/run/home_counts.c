@@ -5,7 +5,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/render/render_internal.h"
+#include "chaos/cluster/render/render_internal.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"

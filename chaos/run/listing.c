@@ -3,7 +3,7 @@
  * again at the next tick. Tables may have any size, so only the time between two pages is limited.
  */
 
-#include "chaos/live/status/replica_compare.h"
+#include "chaos/cluster/status/replica_compare.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 

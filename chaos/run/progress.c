@@ -10,7 +10,7 @@
 
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/alloc.h"
 

@@ -17,7 +17,7 @@
 #include "chaos/base/os/process.h"
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/render/render_notes.h"
+#include "chaos/cluster/render/render_notes.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/scenario/random.h"

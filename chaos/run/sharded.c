@@ -13,7 +13,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/campaign/ndjson.h"
 #include "chaos/campaign/worker.h"
-#include "chaos/live/render/render_notes.h"
+#include "chaos/cluster/render/render_notes.h"
 #include "chaos/run/output.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"

@@ -7,7 +7,7 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/aws/lambda/lambda.h"
-#include "chaos/live/status/status.h"
+#include "chaos/cluster/status/status.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/check.h"

@@ -2,7 +2,7 @@
 /* stop_if looks at the last second, ten times in it. A limit is broken when that has been so for as
  * long as the scenario asks, without a break; with nothing to look at there is none. */
 
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/verdict/judge/measure.h"
 

@@ -4,7 +4,7 @@
  * whether all Regions have the same, the clients must rest; so once its own time is over, a phase
  * that waits for that lets them. */
 
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "conflict/base/check.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A Region takes every fault that the control API takes; otherwise it could not start again. */
 
-#include "chaos/live/config/api_fault.h"
+#include "chaos/cluster/config/api_fault.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The file of `up --config`: any text is taken, or is refused with a message. */
 
-#include "chaos/live/config/config.h"
+#include "chaos/cluster/config/config.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

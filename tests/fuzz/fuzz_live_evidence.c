@@ -2,8 +2,8 @@
 /* Any bytes as a Region's ledger row, and as its page of items. The first byte says where the page
  * of a second Region begins. Each key that is listed must be in the journal's spelling. */
 
-#include "chaos/live/status/ledger_pairs.h"
-#include "chaos/live/status/replica_compare.h"
+#include "chaos/cluster/status/ledger_pairs.h"
+#include "chaos/cluster/status/replica_compare.h"
 #include "chaos/verdict/journal/line.h"
 #include "conflict/base/check.h"
 

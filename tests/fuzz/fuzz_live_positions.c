@@ -2,7 +2,7 @@
 /* A JSON list of four statuses: two Regions when their logs are noted, and the same two later.
  * Whatever they say can be compared, and a Region that was not heard keeps the gap open. */
 
-#include "chaos/live/status/positions.h"
+#include "chaos/cluster/status/positions.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

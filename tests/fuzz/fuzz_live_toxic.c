@@ -8,7 +8,7 @@
 #include <string.h>
 
 #include "chaos/base/os/address.h"
-#include "chaos/live/proxy/toxic_pipeline.h"
+#include "chaos/cluster/proxy/toxic_pipeline.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -16,9 +16,9 @@
 
 #include <cmocka.h>
 
+#include "chaos/cluster/status/runs.h"
 #include "chaos/live/control/console.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/status/runs.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/client.h"

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
+#include "chaos/cluster/door/door_route.h"
+#include "chaos/cluster/render/render.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/door/door_route.h"
-#include "chaos/live/render/render.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -8,8 +8,8 @@
 #include <cmocka.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/cluster/status/status.h"
 #include "chaos/live/control/forget.h"
-#include "chaos/live/status/status.h"
 #include "conflict/base/alloc.h"
 
 #define ID "000102030405060708090a0b0c0d0e0f"

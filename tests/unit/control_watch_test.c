@@ -13,7 +13,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/live/monitor/watch.h"
 #include "conflict/base/check.h"
 #include "net/exchange.h"

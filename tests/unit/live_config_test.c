@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/live/config/config.h"
+#include "chaos/cluster/config/config.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/proxy/toxic.h"
+#include "chaos/cluster/proxy/toxic.h"
 
 enum { DRAWS = 200000 };
 

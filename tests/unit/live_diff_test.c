@@ -7,7 +7,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/status/diff.h"
+#include "chaos/cluster/status/diff.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/item_page.h"

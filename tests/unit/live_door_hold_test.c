@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/door/door_hold.h"
+#include "chaos/cluster/door/door_hold.h"
 #include "conflict/base/alloc.h"
 
 enum { HERE = 1, THERE = 2, ITEMS_MAX = 100 };

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 
 static void expect(const struct event_log *log, uint64_t after, uint64_t newest, size_t count,
                    const char *first)

@@ -4,8 +4,8 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/live/status/ledger_pairs.h"
-#include "chaos/live/status/replica_history.h"
+#include "chaos/cluster/status/ledger_pairs.h"
+#include "chaos/cluster/status/replica_history.h"
 #include "conflict/base/alloc.h"
 
 enum { HOME, OTHER, ONLY_HOME = 1, ONLY_OTHER = 2, BOTH = 3, EPOCHS = 5 };

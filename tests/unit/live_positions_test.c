@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/live/status/positions.h"
+#include "chaos/cluster/status/positions.h"
 #include "conflict/base/alloc.h"
 
 enum { US = 1, EU = 9, AP = 17, THREE = 1 << US | 1 << EU | 1 << AP };

@@ -11,7 +11,7 @@
 
 #include <stdio.h>
 
-#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/cluster/positions_wait.h"
 #include "conflict/base/alloc.h"
 #include "net/exchange.h"
 #include "net/query.h"

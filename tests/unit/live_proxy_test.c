@@ -17,7 +17,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "chaos/live/proxy/proxy.h"
+#include "chaos/cluster/proxy/proxy.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/cluster/region_call.h"
+#include "chaos/cluster/region_call.h"
 #include "conflict/base/check.h"
 #include "net/exchange.h"
 

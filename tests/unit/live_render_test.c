@@ -11,7 +11,7 @@
 
 #include <string.h>
 
-#include "chaos/live/render/render.h"
+#include "chaos/cluster/render/render.h"
 
 /* The text of an answer, with a NUL. */
 static const char *rendered(void (*render)(json_t *, struct buf *), json_t *answer, struct buf *to)

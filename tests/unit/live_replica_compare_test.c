@@ -6,7 +6,7 @@
 
 #include <stdlib.h>
 
-#include "chaos/live/status/replica_compare.h"
+#include "chaos/cluster/status/replica_compare.h"
 #include "conflict/base/rng.h"
 #include "region/api/harness/item_page.h"
 #include "region/item/item.h"

@@ -4,7 +4,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/live/status/replica_history.h"
+#include "chaos/cluster/status/replica_history.h"
 #include "conflict/base/alloc.h"
 
 enum { HOME, OTHER, BOTH = 3, EPOCH = 7 };

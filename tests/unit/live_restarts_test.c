@@ -10,7 +10,7 @@
 
 #include <signal.h>
 
-#include "chaos/live/cluster/restarts.h"
+#include "chaos/cluster/restarts.h"
 #include "conflict/base/check.h"
 
 static uint64_t pause_after(struct restart_backoff *backoff, struct restart_end end,

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/stack/routing.h"
+#include "chaos/cluster/stack/routing.h"
 
 #define MS UINT64_C(1000000)
 enum { USERS = 960 };

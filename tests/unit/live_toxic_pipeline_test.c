@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/proxy/toxic_pipeline.h"
+#include "chaos/cluster/proxy/toxic_pipeline.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"

@@ -15,7 +15,7 @@
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
-#include "chaos/postgresql/programs.h"
+#include "chaos/cluster/postgresql/programs.h"
 
 static char root[] = "/tmp/tidemark-programs-XXXXXX";
 

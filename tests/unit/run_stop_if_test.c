@@ -3,7 +3,7 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 
 /* An operation a tenth of a second; all fail in [from, to) tenths. Returns when the guard spoke, in

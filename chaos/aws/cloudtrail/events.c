@@ -6,7 +6,7 @@
 #include "chaos/aws/cloudtrail/parameters.h"
 #include "chaos/base/text/region_json.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/door/door_observer.h"
+#include "chaos/cluster/door/door_observer.h"
 #include "chaos/verdict/journal/body.h"
 #include "net/http.h"
 #include "region/api/service.h"

@@ -7,8 +7,8 @@
 
 #include "chaos/aws/dax/signature.h"
 #include "chaos/base/text/region_json.h"
-#include "chaos/live/door/door_guest.h"
-#include "chaos/live/status/status.h"
+#include "chaos/cluster/door/door_guest.h"
+#include "chaos/cluster/status/status.h"
 #include "net/tcp.h"
 #include "net/tls/tls.h"
 #include "region/api/harness/door_word.h"

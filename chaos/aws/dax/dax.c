@@ -9,7 +9,7 @@
 #include "chaos/aws/dax/groups.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/door/door_guest.h"
+#include "chaos/cluster/door/door_guest.h"
 #include "net/tls/tls.h"
 
 enum { FIRST_PORT = 8111 };

@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "chaos/aws/aws_internal.h"
-#include "chaos/live/status/status.h"
+#include "chaos/cluster/status/status.h"
 #include "conflict/region_id.h"
 
 enum { DAY_MS = 24 * 3600 * 1000 };

@@ -6,7 +6,7 @@
 #include "chaos/aws/aws_internal.h"
 #include "chaos/aws/kms/key.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/status/status.h"
+#include "chaos/cluster/status/status.h"
 #include "conflict/region_id.h"
 
 #define MANAGED_NAME IAM_ACCOUNT_ID ":key/" KMS_MANAGED_KEY_ID

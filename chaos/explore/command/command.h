@@ -5,7 +5,7 @@
 /* `tidemark explore`, and `tidemark merge` for its shards. */
 
 #include "chaos/campaign/share.h"
-#include "chaos/live/config/config.h"
+#include "chaos/cluster/config/config.h"
 
 enum { EXPLORE_JOBS_MAX = 64 };
 

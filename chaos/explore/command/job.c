@@ -14,11 +14,11 @@
 
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
+#include "chaos/cluster/config/config_table.h"
 #include "chaos/explore/command/files.h"
 #include "chaos/explore/command/message.h"
 #include "chaos/explore/planner.h"
 #include "chaos/explore/report_internal.h"
-#include "chaos/live/config/config_table.h"
 #include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

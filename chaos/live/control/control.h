@@ -11,9 +11,9 @@
 
 #include "chaos/base/os/backlog.h"
 #include "chaos/base/text/table_name.h"
+#include "chaos/cluster/baseline.h"
+#include "chaos/cluster/cluster.h"
 #include "chaos/inject/commands.h"
-#include "chaos/live/cluster/baseline.h"
-#include "chaos/live/cluster/cluster.h"
 #include "net/server.h"
 
 enum { CONTROL_PATH_MAX = 6, CONTROL_SEGMENT_MAX = 256 };

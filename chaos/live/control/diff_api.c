@@ -2,9 +2,9 @@
 /* Serves /v1/diff. A comparison has one request under way at a time, so the Regions serve their
  * clients between any two of its steps. */
 
-#include "chaos/live/cluster/region_call.h"
+#include "chaos/cluster/region_call.h"
+#include "chaos/cluster/status/diff.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/status/diff.h"
 #include "conflict/base/alloc.h"
 
 enum { COMPARISONS_MAX = 4, ANSWER_MS_MAX = 10000 };

@@ -6,8 +6,8 @@
  * members. Forgetting takes effect at once (forgotten_regions.h). The rest is waiting and counting,
  * so the command can be repeated until its report is complete. */
 
+#include "chaos/cluster/status/positions.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/status/positions.h"
 
 enum { FORGET_WAIT_MS_DEFAULT = 30000, FORGET_WAIT_MS_MAX = 3600000 };
 

@@ -5,7 +5,7 @@
 #include "chaos/live/control/forget.h"
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/live/status/status.h"
+#include "chaos/cluster/status/status.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "witness/consensus.h"

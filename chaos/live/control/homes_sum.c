@@ -4,8 +4,8 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/cluster/forgotten_regions.h"
-#include "chaos/live/render/render_internal.h"
+#include "chaos/cluster/forgotten_regions.h"
+#include "chaos/cluster/render/render_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "region/api/harness/home_json.h"

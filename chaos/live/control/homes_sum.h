@@ -5,7 +5,7 @@
 /* Adds up what the Regions have said of their home counts, and joins their strays into one page.
  * Where a Region's share is missing, the result says so and its counts are lower bounds. No I/O. */
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 
 enum { HOMES_PAGE_ROWS = 1000, HOMES_CONSOLE_STRAYS = 20 };
 

@@ -6,9 +6,9 @@
 #include <unistd.h>
 
 #include "chaos/base/os/identity.h"
+#include "chaos/cluster/door/door_route.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/door/door_route.h"
-#include "chaos/live/stack/stacks.h"
 
 static json_t *describe(const struct control *control, const char *state)
 {

@@ -6,9 +6,9 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/cluster/positions_wait.h"
+#include "chaos/cluster/render/render_internal.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/render/render_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/handover.h"

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Serves /v1/converged and /v1/rpo. */
 
-#include "chaos/live/cluster/forgotten_regions.h"
-#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/cluster/forgotten_regions.h"
+#include "chaos/cluster/positions_wait.h"
+#include "chaos/cluster/status/positions.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/status/positions.h"
 #include "conflict/base/alloc.h"
 
 struct inquiry {

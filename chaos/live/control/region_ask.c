@@ -5,7 +5,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/region_json.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/cluster/region_call.h"
+#include "chaos/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

@@ -5,10 +5,10 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/base/text/json_get.h"
-#include "chaos/live/cluster/cluster.h"
-#include "chaos/live/cluster/region_call.h"
+#include "chaos/cluster/cluster.h"
+#include "chaos/cluster/region_call.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 enum { STATUS_MS = 1000 };

@@ -3,9 +3,9 @@
  * and gives them to each new process of the Region. So both can also be set while it is dead. */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/cluster/render/render.h"
 #include "chaos/live/control/region_ask.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/render/render.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

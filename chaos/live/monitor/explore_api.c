@@ -5,12 +5,12 @@
 
 #include "chaos/base/os/handle.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/cluster/door/door_faults.h"
+#include "chaos/cluster/positions_wait.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/explore/report.h"
 #include "chaos/explore/search.h"
-#include "chaos/live/cluster/positions_wait.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/door/door_faults.h"
-#include "chaos/live/stack/stacks.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

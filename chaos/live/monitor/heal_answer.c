@@ -5,9 +5,9 @@
 
 #include "chaos/aws/kms/kms.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/live/cluster/positions_wait.h"
+#include "chaos/cluster/positions_wait.h"
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/live/control/routes.h"
-#include "chaos/live/stack/stacks.h"
 
 enum { CATCH_UP_MS_MAX = 10000 };
 

@@ -3,7 +3,7 @@
 
 #include "chaos/live/monitor/item_reads.h"
 
-#include "chaos/live/cluster/region_call.h"
+#include "chaos/cluster/region_call.h"
 #include "chaos/verdict/history/items.h"
 #include "chaos/verdict/journal/line.h"
 #include "chaos/verdict/judge/judge.h"

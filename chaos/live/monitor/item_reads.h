@@ -5,7 +5,7 @@
 /* Reads the rows of the items that a live report has questions about, from every Region that serves
  * their table. An item counts as read only if all of these Regions have answered. */
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 #include "chaos/verdict/judge/outcome.h"
 
 enum { LOOK_ITEMS_MAX = 100000, LOOK_MS_MAX = 10000 };

@@ -8,8 +8,8 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/cluster/region_call.h"
-#include "chaos/live/status/ledger_pairs.h"
+#include "chaos/cluster/region_call.h"
+#include "chaos/cluster/status/ledger_pairs.h"
 #include "chaos/workload/answer.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"

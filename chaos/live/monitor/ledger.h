@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/live/cluster/cluster.h"
+#include "chaos/cluster/cluster.h"
 #include "chaos/verdict/judge/outcome.h"
 #include "chaos/workload/workload.h"
 

@@ -16,8 +16,8 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/door/door_regions.h"
 #include "chaos/live/control/console.h"
-#include "chaos/live/door/door_regions.h"
 #include "chaos/live/monitor/item_reads.h"
 #include "chaos/live/monitor/ledger.h"
 #include "chaos/live/monitor/live_report_internal.h"

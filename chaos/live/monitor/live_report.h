@@ -7,8 +7,8 @@
  * makes a fresh outcome and gives it to the judge of chaos runs, on a worker thread. It also serves
  * /v1/journal. */
 
+#include "chaos/cluster/door/door.h"
 #include "chaos/live/control/control.h"
-#include "chaos/live/door/door.h"
 #include "chaos/live/monitor/watch.h"
 
 struct live_report;

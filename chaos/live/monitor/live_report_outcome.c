@@ -6,9 +6,9 @@
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/stack/stacks.h"
+#include "chaos/cluster/status/status.h"
 #include "chaos/live/monitor/live_report_internal.h"
-#include "chaos/live/stack/stacks.h"
-#include "chaos/live/status/status.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 

@@ -11,8 +11,8 @@
 #include "chaos/base/os/handle.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/region_call.h"
 #include "chaos/inject/disk.h"
-#include "chaos/live/cluster/region_call.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

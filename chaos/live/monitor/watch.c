@@ -12,7 +12,7 @@
 #include "chaos/base/os/process.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/live/cluster/traffic.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/live/monitor/watch_internal.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"

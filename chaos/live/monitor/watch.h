@@ -10,8 +10,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/live/cluster/cluster.h"
-#include "chaos/live/status/replica_history.h"
+#include "chaos/cluster/cluster.h"
+#include "chaos/cluster/status/replica_history.h"
 
 struct watch;
 

@@ -5,7 +5,7 @@
 /* watch.c asks the Regions and takes samples. watch_holds.c answers questions about their last
  * answers. */
 
-#include "chaos/live/cluster/region_call.h"
+#include "chaos/cluster/region_call.h"
 #include "chaos/live/monitor/watch.h"
 
 struct watched {

@@ -3,7 +3,7 @@
  * faults that are active just now make of it. A cut is of the stream that `from` opens, as the
  * harness's proxies have it; all else is of what `from` sends to `to`. */
 
-#include "chaos/live/proxy/toxic.h"
+#include "chaos/cluster/proxy/toxic.h"
 #include "chaos/sim/scenario/play_internal.h"
 
 void play_links_apply(struct play *play)

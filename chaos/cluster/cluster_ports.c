@@ -1,0 +1,140 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Ports are held for the cluster's whole life: a dead Region's port refuses connections and comes
+ * back with the Region. */
+
+#include "chaos/cluster/cluster.h"
+
+#include <stdio.h>
+
+#include "chaos/base/text/file.h"
+#include "chaos/base/text/text.h"
+#include "conflict/base/check.h"
+
+enum { LINK_NAME_BYTES = 96 };
+
+/* ---- Regions ---- */
+
+struct region_process *cluster_append_region(struct cluster *cluster, uint16_t region, bool witness)
+{
+    check(cluster->region_count < CLUSTER_MAX);
+    struct region_process *process = &cluster->regions[cluster->region_count];
+    *process = (struct region_process){.cluster = cluster,
+                                       .index = cluster->region_count++,
+                                       .name = region_id_name(region),
+                                       .id = region,
+                                       .witness = witness,
+                                       .hold = ADDRESS_HOLD_NONE,
+                                       .peer_hold_fd = -1,
+                                       .state = REGION_DEAD,
+                                       .discard_damaged = cluster->config->discard_damaged_store};
+    list_init(&process->waits);
+    list_init(&process->api.waits);
+    list_init(&process->arrival.waits);
+    return process;
+}
+
+uint16_t region_usual_port(const struct region_process *region)
+{
+    uint32_t door = region->cluster->config->port, port = door + 1 + region->index;
+    return door == 0 || port > UINT16_MAX ? 0 : (uint16_t)port;
+}
+
+int region_hold_port(struct region_process *region, uint16_t port)
+{
+    struct cluster *cluster = region->cluster;
+    snprintf(region->address.host, sizeof(region->address.host), "%s", cluster->config->listen);
+    region->address.port = port;
+    int failed = address_hold_both(&region->address, &region->hold);
+    if (failed != 0)
+        return failed;
+    struct address dial = region->address;
+    address_make_dialled(&dial);
+    address_print(&dial, region->dial);
+    struct client_config client = {.address = region->dial,
+                                   .connections_max = REGION_CONNECTIONS_MAX,
+                                   .waiting_max = 10000,
+                                   .connect_ms_max = 2000,
+                                   .answer_bytes_max = 32 * 1024 * 1024};
+    region->door = client_new(cluster->loop, &client);
+    client.connections_max = 16;
+    client.answer_bytes_max = 64 * 1024 * 1024;
+    region->admin = client_new(cluster->loop, &client);
+    return 0;
+}
+
+void region_release(struct region_process *region)
+{
+    mux_client_close(region->mux);
+    if (region->door != NULL) {
+        client_free(region->door);
+        client_free(region->admin);
+    }
+    spare_remove(region);
+    free(region->command);
+    address_release(&region->hold);
+    file_close(&region->peer_hold_fd);
+}
+
+void cluster_drop_region(struct cluster *cluster)
+{
+    struct region_process *region = &cluster->regions[--cluster->region_count];
+    check(region->process == NULL);
+    while (cluster->link_count > 0) {
+        const struct cluster_link *link = &cluster->links[cluster->link_count - 1];
+        if (link->from != region && link->to != region)
+            break;
+        proxy_free(link->proxy);
+        cluster->link_count--;
+    }
+    region_release(region);
+}
+
+/* ---- Links ---- */
+
+static bool hold_peer_port(struct region_process *region, struct buf *error)
+{
+    region->peer_address = (struct address){.host = "127.0.0.1"};
+    int held = address_hold(&region->peer_address);
+    if (held < 0)
+        return text_fail(error, "no port where the other regions reach %s: %s", region->name,
+                         strerror(-held));
+    region->peer_hold_fd = held;
+    return true;
+}
+
+static bool append_link(struct region_process *from, struct region_process *to, struct buf *error)
+{
+    struct cluster *cluster = from->cluster;
+    char name[LINK_NAME_BYTES];
+    struct address listen = {.host = "127.0.0.1"}, upstream;
+    snprintf(name, sizeof(name), "%s->%s", from->name, to->name);
+    if (proxy_find(&cluster->proxies, name) != NULL)
+        return text_fail(error, "a proxy of yours has the name of the link %s; delete that proxy",
+                         name);
+    check(address_parse(bytes_text(to->dial), &upstream));
+    struct cluster_link *link = &cluster->links[cluster->link_count++];
+    *link = (struct cluster_link){.from = from,
+                                  .to = to,
+                                  .proxy =
+                                      proxy_new(&cluster->proxies, name, &listen, &upstream, true)};
+    link->proxy->target = to->peer_address;
+    int failed = proxy_enable(link->proxy);
+    if (failed != 0)
+        return text_fail(error, "no port for the link %s: %s", name, strerror(-failed));
+    link_configure(link);
+    link_cut(link, false); /* it is down all the same while one of its ends is isolated */
+    return true;
+}
+
+bool cluster_link_regions(struct cluster *cluster, uint32_t first, struct buf *error)
+{
+    struct region_process *regions = cluster->regions;
+    for (uint32_t i = first; i < cluster->region_count; i++)
+        if (!hold_peer_port(&regions[i], error))
+            return false;
+    for (uint32_t i = 0; i < cluster->region_count; i++)
+        for (uint32_t j = i < first ? first : 0; j < cluster->region_count; j++)
+            if (i != j && !append_link(&regions[i], &regions[j], error))
+                return false;
+    return true;
+}

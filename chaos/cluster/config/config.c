@@ -1,0 +1,194 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gives the settings of a cluster their defaults, and checks those that depend on each other. */
+
+#include "chaos/cluster/config/config.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/tables/text_file.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/harness/home_json.h"
+#include "region/api/policy/policy_notes.h"
+#include "region/api/users.h"
+
+static const struct {
+    const char *name;
+    uint64_t low, high;
+} mrsc_limits[STRONG_LIMIT_COUNT] = {
+#define MRSC_LIMIT(name, member, low, high, standard) {"mrsc." name, low, high},
+    STRONG_LIMIT_MAP(MRSC_LIMIT)
+#undef MRSC_LIMIT
+};
+
+const char *config_mrsc_name(uint32_t index)
+{
+    check(index < STRONG_LIMIT_COUNT);
+    return mrsc_limits[index].name;
+}
+
+void config_init(struct config *config)
+{
+    *config =
+        (struct config){.port = 8000, .seed = 1, .log_level = "warn", .journal_bytes = 256 << 20};
+    static const char *const default_regions[] = {"us-east-1", "eu-west-1", "ap-northeast-1"};
+    for (size_t i = 0; i < array_len(default_regions); i++)
+        config->regions[config->region_count++] = region_id_find(bytes_text(default_regions[i]));
+    config->control = xstrdup("127.0.0.1:8474");
+    config->listen = xstrdup("127.0.0.1");
+    config->service.mapping = json_object();
+}
+
+void config_deinit(struct config *config)
+{
+    free(config->control);
+    free(config->allowed_hosts);
+    free(config->listen);
+    free(config->data);
+    free(config->s3);
+    free(config->functions);
+    free(config->limits);
+    free(config->tls);
+    free(config->kinesis);
+    free(config->links);
+    free(config->auth);
+    free(config->store.name);
+    config_clear_store_urls(config);
+    buf_deinit(&config->users);
+    json_decref(config->homes);
+    json_decref(config->service.mapping);
+    arena_deinit(&config->service.arena);
+    sources_deinit(&config->sources);
+}
+
+bool config_find_region(struct bytes name, uint16_t *ret, struct buf *error)
+{
+    *ret = region_id_find(name);
+    return *ret != REGION_ID_NONE ||
+           text_fail(
+               error,
+               "no AWS Region is named '%.*s': expected names such as us-east-1,eu-west-1, as "
+               "`aws configure` knows them",
+               (int)(name.len < 64 ? name.len : 64), (const char *)name.at);
+}
+
+static bool listed(const uint16_t *list, uint32_t count, uint16_t id)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (list[i] == id)
+            return true;
+    return false;
+}
+
+/* Distinct ids never outgrow a list of REGION_ID_MAX. */
+bool config_add_region(uint16_t *list, uint32_t *count, struct bytes name, struct buf *error)
+{
+    uint16_t id;
+    if (!config_find_region(name, &id, error))
+        return false;
+    if (listed(list, *count, id))
+        return text_fail(error, "region %s is listed twice: name each region once",
+                         region_id_name(id));
+    list[(*count)++] = id;
+    return true;
+}
+
+bool config_load_users(struct config *config, struct buf *error)
+{
+    if (config->auth == NULL)
+        return true;
+    if (!text_file_read(config->auth, USERS_FILE_BYTES_MAX, &config->users, error)) {
+        error->len--; /* the caller ends the line */
+        return false;
+    }
+    struct users *users = users_read(config->auth, buf_view(&config->users), error);
+    if (users == NULL)
+        return false;
+    const struct policy_notes *notes = users_notes(users);
+    for (uint32_t i = 0; i < notes->count; i++)
+        fprintf(stderr, "tidemark: note: %s: %s\n", config->auth, notes->lines[i]);
+    users_free(users);
+    return true;
+}
+
+bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, struct buf *error)
+{
+    check(index < STRONG_LIMIT_COUNT);
+    if (value < mrsc_limits[index].low || value > mrsc_limits[index].high)
+        return text_fail(error, "%s: expected a number from %llu to %llu, came %llu",
+                         mrsc_limits[index].name, (unsigned long long)mrsc_limits[index].low,
+                         (unsigned long long)mrsc_limits[index].high, (unsigned long long)value);
+    config->mrsc[index].set = true;
+    config->mrsc[index].value = value;
+    return true;
+}
+
+static bool member(const struct config *config, uint16_t id)
+{
+    return listed(config->regions, config->region_count, id) ||
+           listed(config->witnesses, config->witness_count, id);
+}
+
+static bool check_links(const struct config *config, struct buf *error)
+{
+    for (uint32_t i = 0; i < config->link_count; i++) {
+        uint16_t from = config->links[i].from, to = config->links[i].to;
+        if (from == to || (config->only_regions && !(member(config, from) && member(config, to))))
+            return text_fail(
+                error,
+                "links: %s -> %s is no link of this cluster: a link joins two of its regions",
+                region_id_name(from), region_id_name(to));
+    }
+    return true;
+}
+
+uint64_t config_region_set(const struct config *config)
+{
+    uint64_t regions = 0;
+    for (uint32_t i = 0; i < config->region_count; i++)
+        regions |= home_region_bit(config->regions[i]);
+    return regions;
+}
+
+static bool check_homes(const struct config *config, struct buf *error)
+{
+    struct buf reason cleanup(buf_deinit) = {0};
+    json_each_member(table, set, config->homes)
+        if (!home_json_check_set(set, config_region_set(config), &reason))
+            return text_fail(error, "homes.%s: %s", table, buf_text(&reason));
+    return true;
+}
+
+bool config_check(const struct config *config, struct buf *error)
+{
+    if (!check_homes(config, error) || !config_check_store(config, error))
+        return false;
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
+        if (config->dax[id].place != 0 && !listed(config->regions, config->region_count, id))
+            return text_fail(error, "dax names %s: expected one of the cluster's regions with data",
+                             region_id_name(id));
+    }
+    uint32_t count = config->region_count + config->witness_count;
+    if (config->port != 0 && config->port + count > 65535)
+        return text_fail(
+            error,
+            "port %u leaves no room for %u regions behind it: the regions take the ports that "
+            "follow it, up to 65535",
+            config->port, count);
+    if (count > CLUSTER_MAX)
+        return text_fail(error, "%u regions are too many: expected at most %u, witnesses included",
+                         count, CLUSTER_MAX);
+    for (uint32_t i = 0; i < config->witness_count; i++) {
+        uint16_t id = config->witnesses[i];
+        if (listed(config->regions, config->region_count, id))
+            return text_fail(
+                error,
+                "region %s is under regions and under witness: a region with replicas can hold "
+                "witnesses as it is, so name it under regions only",
+                region_id_name(id));
+    }
+    return check_links(config, error);
+}

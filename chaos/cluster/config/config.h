@@ -1,0 +1,164 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLUSTER_CONFIG_CONFIG_H
+#define CLUSTER_CONFIG_CONFIG_H
+
+/* Holds the settings of a cluster. `tidemark up` takes them from a YAML file, then from variables,
+ * then from options; the last wins. config_table.c has a row for each setting. */
+
+#include <jansson.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "chaos/scenario/service.h"
+#include "chaos/tables/sources/sources.h"
+#include "conflict/base/bytes.h"
+#include "conflict/region_id.h"
+#include "conflict/version.h"
+#include "region/strong/strong_limits.h"
+
+enum { CONFIG_LINKS_MAX = REGION_ID_MAX * (REGION_ID_MAX - 1), CONFIG_LIMITS_MAX = 64 };
+enum { CONFIG_HOSTS_MAX = 64, CONFIG_HOST_BYTES_MAX = 253 };
+
+/* Regions of a cluster, witnesses included: as many as the version vector of a table can name. */
+enum { CLUSTER_MAX = VV_MAX };
+
+#define CONFIG_TLS_AUTO "auto"
+
+enum durability { DURABILITY_FSYNC, DURABILITY_OS };
+enum clock_mode { CLOCK_HYBRID, CLOCK_WALL };
+
+struct link_config {
+    uint16_t from, to; /* region ids */
+    uint64_t delay_ms, jitter_ms;
+};
+
+/* Which Regions keep their rows in PostgreSQL, and where (docs/postgresql.md). */
+struct config_store { /* owns its texts */
+    /* By Region id. The URL at REGION_ID_NONE is for each Region that has none of its own. */
+    char *urls[REGION_ID_MAX + 1];
+    char *name; /* NULL: the default of tidemark-region */
+};
+
+struct config_service {
+    json_t *mapping;                  /* as a scenario's `service`; empty: there is none */
+    struct service_settings settings; /* after config_read_service */
+    struct arena arena;
+    bool has_port;
+    uint16_t port; /* of the switch */
+};
+
+struct config_dax {
+    uint8_t place; /* in the list of --dax, from 1; 0: the Region is not in it */
+    bool has_port;
+    uint16_t port;
+};
+
+struct config {
+    uint16_t regions[REGION_ID_MAX]; /* region ids, distinct, in the order given */
+    uint32_t region_count;
+    uint16_t witnesses[REGION_ID_MAX]; /* none of regions: processes that hold witnesses only */
+    uint32_t witness_count;
+    bool only_regions;    /* no further Region is started on demand */
+    bool restart_crashed; /* restarts.h */
+    uint16_t port;        /* of the front door; 0: any, and regions get any too */
+    char *control;        /* HOST:PORT */
+    char *allowed_hosts;  /* further names of the control API: NAME,NAME,...; or NULL */
+    char *listen;         /* host of the front door and the regions */
+    char *data;           /* NULL: a temporary directory */
+    char *s3;             /* the directory that stands for S3; NULL: s3 in the data directory */
+    char *limits; /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
+                     NULL */
+    char *tls;    /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
+    bool auto_scaling;
+    bool peer_tls; /* mutual TLS between the regions */
+    bool copies;   /* three in each Region, and an archive */
+    enum durability durability;
+    enum clock_mode clock;
+    const char *capacity;       /* "off", "declared" or "ranges"; NULL: off */
+    uint32_t transitions_speed; /* conflict/base/transitions.h */
+    const char *log_level;      /* of the regions; static */
+    uint64_t seed;              /* of jitter and toxicity */
+    uint64_t journal_bytes;     /* of the front door's ring; 0: it is off */
+    /* Of strong tables, by strong_limits.h's list; unset: the regions' default. */
+    struct {
+        bool set;
+        uint64_t value;
+    } mrsc[STRONG_LIMIT_COUNT];
+    bool mrsc_serialize;        /* mrsc.conflict */
+    bool discard_damaged_store; /* at the first start of each region */
+    struct config_store store;
+    struct config_service service;
+    struct config_dax dax[REGION_ID_MAX + 1]; /* by Region id */
+    bool baseline_off;                        /* `up` takes no baseline */
+    struct link_config *links;
+    uint32_t link_count;
+    json_t *homes;   /* rule sets by table (homes_file.h); owned; NULL: none */
+    char *functions; /* texts of chaos/scenario/function.h, with commas between them; or NULL */
+    struct table_sources sources;
+    char *auth;       /* the file of users; NULL: signatures are not verified */
+    struct buf users; /* its text, after config_load_users */
+    char *kinesis;    /* REGION=URL[,...]; may be NULL */
+};
+
+void config_init(struct config *config);
+void config_deinit(struct config *config);
+
+/* Sets the value of an option of `up`, such as "log-level". False: `error` says what was expected,
+ * what came, and what to do. */
+bool config_set(struct config *config, const char *option, const char *text, struct buf *error);
+
+/* Reads a file over what is there. False: `error` names file, line and field. */
+bool config_load(struct config *config, const char *path, struct buf *error);
+/* The same from the file's text. Each line of error is "path:line: key: reason". */
+bool config_read(struct config *config, const char *path, struct bytes text, struct buf *error);
+/* Reads and checks the file that `auth` names, if any. False: `error` has the place of the mistake.
+ */
+bool config_load_users(struct config *config, struct buf *error);
+/* What no single value can tell: links name regions of the cluster, ports fit. */
+bool config_check(const struct config *config, struct buf *error);
+
+/* The Regions with data that start at once, as a set of conflict/home.h. */
+uint64_t config_region_set(const struct config *config);
+
+/* Parts of the above: a region's id by its name, onto the end of a list, and a number of strong
+ * tables by its index in strong_limits.h's list. */
+bool config_find_region(struct bytes name, uint16_t *ret, struct buf *error);
+bool config_add_region(uint16_t *list, uint32_t *count, struct bytes name, struct buf *error);
+bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, struct buf *error);
+/* The name of a number of strong tables, as tidemark-region knows it. */
+const char *config_mrsc_name(uint32_t index);
+
+/* ---- config_service.c ---- */
+
+/* Takes COMMAND or REGION=URL[,...]. */
+bool config_add_service(struct config *config, const char *text, struct buf *error);
+/* The same for each value of the option, over what the file says. */
+bool config_set_services(struct config *config, const json_t *values, struct buf *error);
+bool config_set_health(struct config *config, const char *text, struct buf *error);
+bool config_set_routing(struct config *config, const char *text, struct buf *error);
+bool config_set_switch(struct config *config, const char *text, struct buf *error);
+/* When all else is set. Each line of `error` is a mistake. */
+bool config_read_service(struct config *config, struct buf *error);
+
+/* ---- config_store.c. An `error` of these never quotes a URL ---- */
+
+/* Takes URL or REGION=URL. */
+bool config_add_store(struct config *config, const char *text, struct buf *error);
+/* The values of the option, if there are any, take the place of all URLs of the file. */
+bool config_set_stores(struct config *config, const json_t *values, struct buf *error);
+bool config_add_store_url(struct config *config, uint16_t region, const char *url,
+                          struct buf *error);
+/* As config_find_region, for a name that may be a misplaced URL. */
+bool config_find_store_region(struct bytes name, uint16_t *ret, struct buf *error);
+void config_clear_store_urls(struct config *config);
+/* A part of config_check. */
+bool config_check_store(const struct config *config, struct buf *error);
+
+/* Of a Region that is no witness. NULL: it uses LevelDB. */
+const char *config_store_url(const struct config *config, uint16_t region);
+
+/* The server that a valid value of --kinesis names for a Region. `list` may be NULL. */
+struct address;
+bool config_find_kinesis(const char *list, uint16_t region, struct address *ret);
+
+#endif

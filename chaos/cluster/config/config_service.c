@@ -1,0 +1,112 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Gathers --service, --health and --routing into the mapping that a scenario has under `service`.
+ * It is read once the Regions are known. */
+
+#include "chaos/cluster/config/config.h"
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
+#include "conflict/base/alloc.h"
+
+/* Takes `empty`, which becomes the member if there is none of its type. */
+static json_t *get_part(struct config *config, const char *key, json_t *empty)
+{
+    json_t *part = json_object_get(config->service.mapping, key);
+    if (part == NULL || json_typeof(part) != json_typeof(empty))
+        json_object_set(config->service.mapping, key, part = empty);
+    json_decref(empty);
+    return part;
+}
+
+static bool put(json_t *object, struct bytes key, const char *text, struct buf *error)
+{
+    return json_object_setn_new(object, (const char *)key.at, key.len, json_string(text)) == 0 ||
+           text_fail(error, "the settings of the service are not UTF-8");
+}
+
+/* A shell's assignment has no dash in its name, and each Region has. */
+static size_t region_len(const char *text)
+{
+    size_t len = strspn(text, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    return text[len] == '=' && memchr(text, '-', len) != NULL ? len : 0;
+}
+
+bool config_add_service(struct config *config, const char *text, struct buf *error)
+{
+    char *list cleanup(text_release) = xstrdup(text);
+    if (bytes_starts_with(bytes_text(text), bytes_literal("http://")))
+        return text_fail(error, "service: name the Region of that copy, as in us-east-1=URL");
+    if (region_len(text) == 0)
+        return put(config->service.mapping, bytes_literal("exec"), text, error);
+    for (char *rest = list, *pair; (pair = strsep(&rest, ",")) != NULL;) {
+        size_t len = region_len(pair);
+        if (len == 0)
+            return text_fail(error, "service: expected REGION=URL, came '%.64s'", pair);
+        if (!put(get_part(config, "urls", json_object()), bytes_make(pair, len), pair + len + 1,
+                 error))
+            return false;
+    }
+    return true;
+}
+
+bool config_set_services(struct config *config, const json_t *values, struct buf *error)
+{
+    uint32_t commands = 0;
+    json_each(value, values) {
+        commands += region_len(json_string_value(value)) == 0;
+        if (commands > 1)
+            return text_fail(error, "--service: expected one command, which runs in each Region");
+        if (!config_add_service(config, json_string_value(value), error))
+            return false;
+    }
+    return true;
+}
+
+bool config_set_health(struct config *config, const char *text, struct buf *error)
+{
+    return put(config->service.mapping, bytes_literal("health"), text, error);
+}
+
+bool config_set_routing(struct config *config, const char *text, struct buf *error)
+{
+    char *list cleanup(text_release) = xstrdup(text);
+    bool has_off = false;
+    for (char *rest = list, *value; (value = strsep(&rest, ",")) != NULL;) {
+        const char *key = strchr(value, '=') != NULL ? strsep(&value, "=") : service_key_of(value);
+        if (key == NULL)
+            return text_fail(error,
+                             "routing '%.64s' is unknown: expected failover, nearest, manual, "
+                             "route53 or KEY=VALUE, such as ttl=5s",
+                             value);
+        if (strcmp(key, "off") == 0) {
+            json_t *regions = get_part(config, key, json_array());
+            if (!has_off)
+                json_array_clear(regions);
+            has_off = json_array_append_new(regions, text_json_new(value)) == 0;
+        } else if (!put(config->service.mapping, bytes_text(key), value, error)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool config_set_switch(struct config *config, const char *text, struct buf *error)
+{
+    uint64_t port = 0;
+    config->service.has_port = text_parse_whole(text, UINT16_MAX, &port);
+    config->service.port = (uint16_t)port;
+    return config->service.has_port ||
+           text_fail(error, "'%.64s' is no port for the switch: expected 0 to 65535", text);
+}
+
+bool config_read_service(struct config *config, struct buf *error)
+{
+    struct config_service *service = &config->service;
+    struct buf text cleanup(buf_deinit) = {0};
+    if (json_object_size(service->mapping) == 0 && !service->has_port)
+        return true;
+    text_json_take(json_pack("{s:O}", "service", service->mapping), JSON_ENSURE_ASCII, &text);
+    return service_read(buf_view(&text), config->regions, config->region_count, &service->arena,
+                        error, &service->settings);
+}

@@ -1,0 +1,79 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLUSTER_DOOR_DOOR_TRACE_H
+#define CLUSTER_DOOR_DOOR_TRACE_H
+
+/* Joins a program's requests into calls, finds the faults that fit each call, and fills the trace
+ * of a run (chaos/explore/trace.h).
+ *
+ * Requests with the same amz-sdk-invocation-id are tries of one call. A request without that header
+ * is a retry if the same request has last ended without an answer, or with an error that SDKs
+ * retry. */
+
+#include "chaos/cluster/door/call_name.h"
+#include "chaos/explore/trace.h"
+#include "net/server.h"
+
+/* Of each of the sets below. A set that is full begins anew. */
+enum { DOOR_TRACE_SET_MAX = 2 * TRACE_CALLS_MAX };
+
+struct door_trace {
+    struct trace trace; /* `calls` is NULL outside a run, and does not move within one */
+    struct arena texts;
+    uint32_t calls_at_crash; /* when the program was killed; 0: it was not */
+    /* A struck call that has written, and whose client has had no answer; its body. Or NULL. */
+    struct call *untold;
+    json_t *untold_body;
+    /* JSON objects serve as hash tables. */
+    json_t *open;    /* calls that may be sent again -> their place in the trace from 1, or 0 */
+    json_t *created; /* tables -> their place in the order of creation */
+    json_t *numbers; /* Region, operation and table -> the calls so far */
+    json_t *written; /* items -> the place of the call that has last tried to write them */
+    json_t *changed; /* items -> a hash of their last version; tables -> what writes have done */
+    json_t
+        *writers; /* items -> their last writer's Region; tables -> the only one, or UINT32_MAX */
+};
+
+/* One request. */
+struct trace_try {
+    enum op_kind operation; /* as the client named it; OP_KIND_COUNT: none that is served */
+    bool writes;            /* it asks to write items */
+    struct body_targets targets;
+    bool opens;        /* it is the first try of a call on items, and is not paused */
+    struct call *call; /* NULL: it is no try of a point */
+    uint32_t index;    /* among the tries of that call */
+    /* One bit for each enum request_fault. Until the answer: the kinds that may fit. */
+    unsigned fits;
+    uint64_t identity; /* the key in door_trace.open; 0: it is no request on items */
+    bool has_id;
+
+    /* Of the Region's answer. */
+    bool served, wrote;
+    bool changed_value; /* by an update; a put or a deletion gives the same item each time */
+    struct tail tail;   /* zero, with the outcome UNKNOWN, if none came */
+};
+
+/* Forgets all calls. `traces`: the next ones are kept. Without it the trace holds no memory. */
+void door_trace_restart(struct door_trace *trace, bool traces);
+void door_trace_forget_items(struct door_trace *trace);
+
+void door_trace_request(struct door_trace *trace, const struct http_request *request,
+                        uint16_t region, bool paused, struct trace_try *ret);
+/* The next request with its identity is a try of the same call. */
+void door_trace_expect_retry(struct door_trace *trace, const struct trace_try *attempt);
+/* The decoded tail borrows the bytes and the arena. */
+void door_trace_answer(struct door_trace *trace, struct trace_try *attempt, struct bytes tail,
+                       struct arena *arena);
+/* Also frees what the try holds. `told`: the client has got the Region's answer. */
+void door_trace_end(struct door_trace *trace, struct trace_try *attempt, bool told);
+
+/* Appends a sentence on the item that a stale read of several items has missed, if that is known.
+ */
+void door_trace_tell_missed(const struct door_trace *trace, const struct trace_try *attempt,
+                            struct buf *to);
+
+/* Whether the request has written the item, even if that changed nothing. */
+bool door_trace_is_written(const struct tail *tail, const struct tail_item *item);
+/* A copy that lasts as long as the trace. */
+const char *door_trace_text(struct door_trace *trace, struct bytes text);
+
+#endif

@@ -1,0 +1,57 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLUSTER_HOMES_H
+#define CLUSTER_HOMES_H
+
+/* The home rules of a cluster. The harness alone numbers the rule sets of a table. It keeps them in
+ * DATA/homes.json (region/api/harness/home_json.h), which every Region reads again before its next
+ * request once the board says so. No link is used, so a cut cannot leave two Regions with different
+ * rules.
+ *
+ * Beside the members that Regions read, a table has these:
+ *
+ *   command, file, tag   the rule set of each source; the first of them that is there is in force
+ *   tags                 the value of the table's tag in each Region
+ *   off                  no rules are in force until a source gives new ones
+ *   lost                 has a member for each Region whose counts are incomplete */
+
+#include <jansson.h>
+
+#include "conflict/base/bytes.h"
+
+struct cluster;
+struct region_process;
+
+struct homes {
+    char *path;
+    json_t *tables;
+    json_t *under_way; /* by table: the move that moves.c works on, with its "state" */
+};
+
+/* Reads the file, and takes the rules of the cluster's configuration. After outages_init. */
+bool homes_init(struct cluster *cluster, struct buf *error);
+void homes_deinit(struct cluster *cluster);
+
+/* The names of the tables whose rules can give `region` as a home. `except` may be NULL. */
+json_t *homes_tables_of(const struct cluster *cluster, uint16_t region, const char *except);
+
+/* False: a move of the table is under way, and `error` describes it. */
+bool homes_at_rest(const struct cluster *cluster, const char *table, struct buf *error);
+
+/* These return false if nothing has changed, and `error` says why. */
+/* The rules of a command, which home_json_check_set has passed. NULL switches the rules off. */
+bool homes_set(struct cluster *cluster, const char *table, json_t *set, struct buf *error);
+/* Counting begins anew; NULL: for all tables. */
+bool homes_reset(struct cluster *cluster, const char *table, struct buf *error);
+/* Tells the Regions of the move that is under way; NULL: none is. */
+bool homes_fence(struct cluster *cluster, const char *table, json_t *move, struct buf *error);
+/* The rules get their next version with these moves, and the fence goes. */
+bool homes_switch(struct cluster *cluster, const char *table, json_t *moves, struct buf *error);
+
+/* A line that the Region's process has printed. */
+void homes_take_line(struct region_process *region, struct bytes line);
+/* The cluster has a further Region, which rules with {region} may now give as a home. */
+void homes_note_newcomer(struct cluster *cluster);
+/* The Region has lost some of what it had stored when its last process ended. */
+void homes_note_loss(struct region_process *region);
+
+#endif

@@ -1,0 +1,55 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLUSTER_OUTAGES_H
+#define CLUSTER_OUTAGES_H
+
+/* When each Region of a cluster serves. A Region serves unless its process is dead, starting or
+ * paused, or a fault stops its clients' writes. An isolated Region serves: its clients reach it.
+ *
+ * An outage is posted on the Regions' board (home_board.h) before its cause takes effect, and ends
+ * after its cause has ended. While there are home rules, past outages go to DATA/service.ndjson. */
+
+#include <jansson.h>
+
+#include "region/api/harness/home_board.h"
+#include "region/op/op_set.h"
+
+struct cluster;
+struct region_process;
+
+enum { OUTAGES_PAST_MAX = 4096 };
+
+struct region_service {
+    bool leaving;      /* we are about to end or pause its process */
+    uint32_t faults;   /* of a scenario, that stop its writes */
+    uint64_t ended_ms; /* a stamp: when its last process ended, or else when the cluster began */
+};
+
+struct outages {
+    struct home_board *board; /* NULL: not initialised */
+    int board_fd;
+    struct home_outage *newest; /* of each Region and table */
+    uint32_t count;
+    json_t *past; /* [{region, table, down_ms, back_ms}], in the order of their ends */
+    char *path;
+    uint64_t stamp_ms;
+};
+
+bool outages_init(struct cluster *cluster, struct buf *error);
+void outages_deinit(struct cluster *cluster);
+/* For a reset, when no Region runs: forgets all outages, and empties the board. While the cluster
+ * is being reset, no outage begins or ends. */
+void outages_clear(struct cluster *cluster);
+/* The wall clock's time, but later than every stamp before. */
+uint64_t outages_stamp(struct cluster *cluster);
+
+/* To be called before the Region's process is told to end or to pause. */
+void outages_expect(struct region_process *region);
+/* To be called after a change of the Region's state. */
+void outages_follow_state(struct region_process *region);
+/* To be called after a change of the Region's service.faults or API faults. */
+void outages_update(struct region_process *region);
+/* Whether errors for this share of these operations (NULL or empty: all) are an outage. */
+bool outages_stops_writes(double share, const struct op_set *operations);
+bool outages_goes_on(const struct outages *outages, uint64_t down_ms);
+
+#endif

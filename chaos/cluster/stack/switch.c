@@ -1,0 +1,322 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The switch: the one port of a service's users. It gives the model of routing.h its health checks
+ * and routing controls, sends each request where the model says, and logs what came of it. */
+
+#include "chaos/cluster/stack/stacks_internal.h"
+#include "chaos/verdict/history/items.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
+
+#define HOME_HEADER "x-tidemark-user-region"
+enum { PORT_OFFSET = 80 }; /* from the front door's */
+
+static uint64_t now_of(struct stacks *stacks)
+{
+    loop_update_time(stacks->loop);
+    return stacks->loop->mono_ns;
+}
+
+static uint64_t ms_until(struct stacks *stacks, uint64_t at_ns)
+{
+    uint64_t now_ns = now_of(stacks);
+    return at_ns <= now_ns ? 0 : (at_ns - now_ns) / STACKS_MS_NS + 1;
+}
+
+/* ---- Changes ---- */
+
+void switch_log(struct stack *stack, enum user_kind kind)
+{
+    uint64_t now_ns = now_of(stack->stacks);
+    user_log_add(&stack->stacks->log, kind, stack_index(stack), now_ns, now_ns);
+}
+
+/* Each state has two kinds in the log, from USER_HEALTHY on. */
+static void log_changes(struct stack *stack, bool at_start)
+{
+    static const char *const texts[USER_KIND_COUNT] = {[USER_HEALTHY] = "is healthy again",
+                                                       [USER_UNHEALTHY] = "is unhealthy",
+                                                       [USER_ROUTED] = "begins to get users",
+                                                       [USER_DRAINED] = "gets no new users",
+                                                       [USER_UP] = "serves again",
+                                                       [USER_DOWN] = "does not serve"};
+    struct stacks *stacks = stack->stacks;
+    uint8_t index = stack_index(stack), bit = (uint8_t)(1u << index);
+    const bool states[] = {stacks->routing.healthy & bit, stacks->routing.on & bit,
+                           routing_share(&stacks->routing, index) > 0,
+                           stack->state == COPY_RUNNING};
+    for (uint32_t i = 0; i < array_len(states); i++) {
+        enum user_kind kind = USER_HEALTHY + 2 * i + !states[i];
+        if (states[i] == ((stacks->logged[i] & bit) != 0) && !at_start)
+            continue;
+        stacks->logged[i] = states[i] ? stacks->logged[i] | bit : stacks->logged[i] & (uint8_t)~bit;
+        switch_log(stack, kind);
+        if (texts[kind] != NULL && !at_start)
+            events_add(stacks->config.cluster, "service", stack->region, NULL,
+                       "The service in %s %s.", stack->region->name, texts[kind]);
+    }
+}
+
+static void on_routing_timer(uv_timer_t *timer)
+{
+    switch_update(container_of(timer, struct stacks, routing_timer));
+}
+
+void switch_update(struct stacks *stacks)
+{
+    uint8_t on = 0;
+    stacks_each(stack, stacks)
+        on |= (uint8_t)((!stack->off && stack->off_faults == 0) << stack_index(stack));
+    routing_set_controls(&stacks->routing, on, now_of(stacks));
+    if (stacks->stage != STACKS_SERVING)
+        return;
+    stacks_each(stack, stacks)
+        log_changes(stack, false);
+    if (stacks->routing.deadline_ns != UINT64_MAX)
+        uv_timer_start(&stacks->routing_timer, on_routing_timer,
+                       ms_until(stacks, stacks->routing.deadline_ns), 0);
+}
+
+const char *stacks_control_state(const struct region_process *region)
+{
+    const struct stacks *stacks = region->cluster->stacks;
+    if (region->index >= stacks->count)
+        return NULL;
+    return stacks->routing.on >> region->index & 1 ? "On" : "Off";
+}
+
+bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool unsafe,
+                         const char *command, struct buf *error)
+{
+    stacks_each(stack, stacks)
+        if (on >> stack_index(stack) & 1 && stack->off_faults > 0)
+            return text_fail(error, "the fault route.off holds %s off: end that fault first",
+                             stack->region->name);
+    if (((stacks->routing.on | on) & ~off) == 0 && !unsafe)
+        return text_fail(error, "the safety rule needs at least one routing control that is on");
+    stacks_each(stack, stacks) {
+        if (((stack->off ? on : off) >> stack_index(stack) & 1) == 0)
+            continue;
+        stack->off = !stack->off;
+        events_add(stacks->config.cluster, "route", stack->region, command,
+                   "The routing control of %s is %s.", stack->region->name,
+                   stack->off ? "off" : "on");
+    }
+    switch_update(stacks);
+    return true;
+}
+
+/* ---- Health checks ---- */
+
+static void note_check(struct stack *stack, bool passed)
+{
+    stack->failing = !passed && stack->state != COPY_STARTING;
+    switch_log(stack, passed ? USER_CHECK_PASSED : USER_CHECK_FAILED);
+    routing_note_check(&stack->stacks->routing, stack_index(stack), passed, now_of(stack->stacks));
+    switch_update(stack->stacks);
+}
+
+/* The port of a paused process still accepts, and a copy that the user runs still answers. */
+static void on_checked(void *context, const struct http_answer *answer)
+{
+    struct stack *stack = context;
+    stack->check = NULL;
+    note_check(stack, answer->status >= 200 && answer->status < 400 &&
+                          stack->state != COPY_PAUSED && stack->state != COPY_DEAD);
+}
+
+static void on_check_timer(uv_timer_t *timer)
+{
+    struct stack *stack = container_of(timer, struct stack, check_timer);
+    struct stacks *stacks = stack->stacks;
+    uint64_t interval_ns = stacks->settings->interval_ns;
+    if (stack->check != NULL) {
+        client_cancel(steal(&stack->check));
+        note_check(stack, false);
+    }
+    if (stack->target.way == RELAY_OPEN)
+        stack->check = copy_ask(stack, stacks->settings->timeout_ns, on_checked);
+    else
+        note_check(stack, false);
+    if (now_of(stacks) > stack->check_due_ns + interval_ns / 10) /* a late check gets its time */
+        stack->check_due_ns = now_of(stacks);
+    stack->check_due_ns += interval_ns;
+    uv_timer_start(timer, on_check_timer, ms_until(stacks, stack->check_due_ns), 0);
+}
+
+void switch_begin(struct stacks *stacks)
+{
+    routing_init(&stacks->routing, stacks->settings, now_of(stacks));
+    user_log_deinit(&stacks->log);
+    stacks_each(stack, stacks) {
+        stack->good = stack->bad = 0;
+        log_changes(stack, true);
+        if (stack->failure != NULL)
+            switch_log(stack, USER_CRASHED);
+        stack->check_due_ns = now_of(stacks) + stacks->settings->interval_ns;
+        uv_timer_start(&stack->check_timer, on_check_timer, ms_until(stacks, stack->check_due_ns),
+                       0);
+    }
+}
+
+void switch_end_checks(struct stacks *stacks)
+{
+    stacks_each(stack, stacks) {
+        uv_timer_stop(&stack->check_timer);
+        if (stack->check != NULL)
+            client_cancel(steal(&stack->check));
+    }
+}
+
+/* ---- Users ---- */
+
+/* A connection stays with its Region for one more request, as a client's pool does under DNS. But
+ * a connection that names its users by a header may carry several, so each request is routed. */
+static void on_request(void *context, struct relay_request *request)
+{
+    struct stacks *stacks = context;
+    const struct service_settings *settings = stacks->settings;
+    struct cluster *cluster = stacks->config.cluster;
+    struct bytes user = BYTES_NONE, named = BYTES_NONE;
+    if (settings->user_header != NULL)
+        user = raw_head_find(request->head, settings->user_header);
+    if (settings->policy == SERVICE_NEAREST)
+        named = raw_head_find(request->head, HOME_HEADER);
+    const struct region_process *own = named.len > 0 ? cluster_find(cluster, named) : NULL;
+    if (named.len > 0 && (own == NULL || stacks_find(own) == NULL)) {
+        request->refusal = HOME_HEADER ": expected a Region that has a copy of the service";
+        return;
+    }
+    uint8_t home = own != NULL ? (uint8_t)own->index : ROUTING_NO_HOME;
+    uint64_t number =
+        user.len > 0 ? XXH64(user.at, user.len, cluster->config->seed) : request->connection;
+    struct stack *stack =
+        stacks_find(&cluster->regions[routing_choose(&stacks->routing, number, home)]);
+    if (request->target == NULL || user.len > 0 || request->note != home)
+        request->target = &stack->target;
+    request->last = request->target != &stack->target;
+    request->note = user.len > 0 ? UINT32_MAX : home;
+}
+
+/* Whether a user who leaves was waiting for the rest of the answer. Others want only its head, or
+ * leave a stream that flows as it did before. */
+static bool has_stalled(const struct relay_result *result, uint64_t now_ns)
+{
+    uint64_t due_ns = result->sized ? result->began_ns + result->first_wait_ns
+                                    : result->heard_ns + result->longest_wait_ns;
+    return !result->endless && now_ns >= due_ns + USER_BIN_NS;
+}
+
+static enum user_kind kind_of(const struct stack *stack, const struct relay_result *result,
+                              uint64_t now_ns)
+{
+    bool left = result->end == RELAY_ABANDONED;
+    if (result->end == RELAY_FULL)
+        return USER_REFUSED;
+    if (result->status >= 500)
+        return USER_FAILED;
+    if (result->end == RELAY_BROKEN || (left && stack->state != COPY_RUNNING))
+        return USER_UNANSWERED;
+    if (left && !result->endless && now_ns - result->heard_ns >= USER_PATIENCE_NS)
+        return USER_UNANSWERED;
+    if (result->status == 0 || (left && has_stalled(result, now_ns)))
+        return USER_LEFT;
+    if (result->status >= 400)
+        return USER_CLIENT_ERROR;
+    return result->status == 101 ? USER_UPGRADED : USER_GOOD;
+}
+
+/* For how long the user has heard nothing. A stream of events may be silent by itself, so there
+ * only a pause of the copy counts. */
+static uint64_t silence_ns(const struct stack *stack, const struct relay_result *result,
+                           uint64_t now_ns)
+{
+    uint64_t from_ns = result->heard_ns;
+    if (result->endless && stack->state != COPY_PAUSED && stack->resumed_ns + USER_BIN_NS < now_ns)
+        return 0;
+    numbers_raise(&from_ns, result->endless ? stack->paused_ns : 0);
+    return now_ns > from_ns ? now_ns - from_ns : 0;
+}
+
+/* The longest such time of an answer that has come. A stream that flows makes nobody wait. */
+static uint64_t wait_ns(const struct stack *stack, const struct relay_result *result)
+{
+    uint64_t ns = result->longest_wait_ns;
+    bool was_paused = result->began_ns < stack->resumed_ns && stack->paused_ns < stack->resumed_ns;
+    if (result->endless)
+        numbers_lower(&ns, was_paused ? stack->resumed_ns - stack->paused_ns : 0);
+    numbers_raise(&ns, result->first_wait_ns);
+    return ns;
+}
+
+/* A stream that breaks was good until it fell silent. */
+static void on_ended(void *context, const struct relay_result *result)
+{
+    struct stacks *stacks = context;
+    struct stack *stack =
+        result->target != NULL ? container_of(result->target, struct stack, target) : stacks->at;
+    uint64_t now_ns = stacks->loop->mono_ns;
+    enum user_kind kind = kind_of(stack, result, now_ns);
+    if (stacks->stage != STACKS_SERVING)
+        return;
+    stack->good += user_is_good(kind);
+    stack->bad += !user_is_good(kind);
+    if (user_is_good(kind))
+        stacks->served_ns = now_ns;
+    uint64_t ns = user_is_good(kind)                     ? wait_ns(stack, result)
+                  : kind == USER_FAILED || result->sized ? now_ns - result->began_ns
+                                                         : silence_ns(stack, result, now_ns);
+    user_log_add(&stacks->log, kind, stack_index(stack), now_ns - ns, now_ns);
+}
+
+static void add_waiting(void *log, const struct relay_result *result)
+{
+    const struct stack *stack = container_of(result->target, struct stack, target);
+    uint64_t now_ns = stack->stacks->loop->mono_ns;
+    uint64_t ns = silence_ns(stack, result, now_ns);
+    numbers_raise(&ns, wait_ns(stack, result));
+    if (stack->state == COPY_PAUSED || ns >= USER_PATIENCE_NS)
+        user_log_add(log, USER_WAITING, stack_index(stack), now_ns - ns, now_ns);
+}
+
+void stacks_copy_log(struct stacks *stacks, uint64_t since_ns, struct user_log *to)
+{
+    if (stacks == NULL)
+        return;
+    loop_update_time(stacks->loop);
+    user_log_copy(&stacks->log, since_ns, to);
+    relay_visit(stacks->relay, add_waiting, to);
+    uint8_t healthy = 0;
+    stacks_each(stack, stacks)
+        healthy |= (uint8_t)(!stack->failing << stack_index(stack));
+    to->moving = routing_is_moving(&stacks->routing, healthy);
+}
+
+bool switch_open(struct stacks *stacks, struct buf *error)
+{
+    const struct config *config = stacks->config.cluster->config;
+    struct address address = stacks->config.cluster->regions[0].address;
+    struct address_hold hold = ADDRESS_HOLD_NONE;
+    char text[ADDRESS_MAX];
+    bool any = config->port == 0 || config->port > UINT16_MAX - PORT_OFFSET;
+    address.port = config->service.has_port ? config->service.port
+                   : any                    ? 0
+                                            : (uint16_t)(config->port + PORT_OFFSET);
+    routing_init(&stacks->routing, stacks->settings, now_of(stacks));
+    stacks->relay = relay_new(stacks->loop, &(struct relay_handler){on_request, on_ended, stacks});
+    int failed = address_hold_both(&address, &hold);
+    cluster_each(region, stacks->config.cluster)
+        if (failed == 0 && region->address.port == address.port) { /* it does not listen yet */
+            address_release(&hold);
+            failed = UV_EADDRINUSE;
+        }
+    if (failed == 0 && hold.ipv6_fd >= 0)
+        (void)relay_listen(stacks->relay, hold.ipv6_fd);
+    if (failed == 0)
+        failed = relay_listen(stacks->relay, hold.fd);
+    address_make_dialled(&address);
+    address_print(&address, text);
+    snprintf(stacks->url, sizeof(stacks->url), "http://%s", text);
+    return failed == 0 ||
+           text_fail(error, "the switch can't listen on %s: %s; choose another --switch", text,
+                     strerror(-failed));
+}

@@ -1,0 +1,24 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CLUSTER_STATUS_LEDGER_PAIRS_H
+#define CLUSTER_STATUS_LEDGER_PAIRS_H
+
+/* The ledger rows of a program's tables. A program's values mean nothing to the checkers, so a row
+ * is known by its table, key and two versions. Several Regions may tell the same pair. */
+
+#include <jansson.h>
+
+#include "chaos/verdict/judge/outcome.h"
+
+struct ledger_pairs {
+    struct buf rows; /* struct final_conflict; their texts are in the outcome's arena */
+    size_t key_bytes, image_bytes;
+    bool lacking; /* a row was malformed, beyond a limit, or not told */
+};
+
+/* Takes a row of `GET /tidemark/conflicts`. Rows of tables that do not count are left out. */
+void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outcome *outcome);
+/* Fills outcome->conflicts, in an order that does not depend on who answered first. */
+void ledger_pairs_conclude(struct ledger_pairs *pairs, struct outcome *outcome);
+void ledger_pairs_deinit(struct ledger_pairs *pairs);
+
+#endif

@@ -1,0 +1,107 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Deletes a Region's files, or has its rows in PostgreSQL erased. A wipe of rows leaves the
+ * Region's directory as it is. By the number in there, the next process knows that no other owner
+ * has had the store, and need not wait for one. */
+
+#include "chaos/cluster/wipe.h"
+
+#include <errno.h>
+#include <signal.h>
+
+#include "chaos/cluster/store_action.h"
+#include "conflict/base/alloc.h"
+
+struct wipe {
+    struct cluster_wait death;
+    struct region_process *region;
+    char *command;
+    wipe_done *done;
+    void *context;
+};
+
+static void finish(struct wipe *wipe, const char *failure)
+{
+    struct region_process *region = wipe->region;
+    if (failure == NULL) {
+        region->wiped = true;
+        region_notify(region, NOTICE_WIPED);
+        events_add(region->cluster, "wipe", region, wipe->command, "The data of %s is deleted.",
+                   region->name);
+    }
+    wipe->done(wipe->context, failure);
+    free(wipe->command);
+    free(wipe);
+}
+
+static void erase_rows(struct wipe *wipe);
+
+static void on_line(void *context, struct bytes line)
+{
+    const struct wipe *wipe = context;
+    region_store_take_line(wipe->region, line);
+}
+
+static void on_exited(void *context, int code, int signal)
+{
+    struct wipe *wipe = context;
+    struct region_process *region = wipe->region;
+    enum store_action_kind action = region->store.action;
+    region->store.eraser = NULL;
+    region->store.action = STORE_ACTION_NONE;
+    if (!store_action_end(region, action, code, signal))
+        finish(wipe, region->store.trouble[0] != 0 ? region->store.trouble
+                                                   : "the log of `tidemark up` says why");
+    else if (action == STORE_ACTION_ERASE)
+        finish(wipe, NULL);
+    else
+        erase_rows(wipe);
+    if (cluster_interruption(region->cluster) != NULL)
+        region->cluster->changed(region->cluster->changed_context, region, NULL);
+}
+
+static void erase_rows(struct wipe *wipe)
+{
+    struct region_process *region = wipe->region;
+    if (region->store.eraser != NULL || region->forgetting != NULL ||
+        cluster_interruption(region->cluster) != NULL) {
+        finish(wipe, "another `tidemark region wipe` or `forget` has not ended yet");
+        return;
+    }
+    enum store_action_kind due = store_action_due(region);
+    enum store_action_kind action = due != STORE_ACTION_NONE ? due : STORE_ACTION_ERASE;
+    region->store.trouble[0] = 0;
+    region->store.eraser = store_action_start(
+        region, action,
+        (struct process_events){.exited = on_exited, .context = wipe, .line = on_line});
+    if (region->store.eraser != NULL)
+        region->store.action = action;
+    else
+        finish(wipe, strerror(errno));
+}
+
+static void on_dead(struct cluster_wait *wait, bool reached)
+{
+    struct wipe *wipe = container_of(wait, struct wipe, death);
+    (void)reached; /* a wait for REGION_DEAD ends in no other state */
+    if (region_store_url(wipe->region) != NULL)
+        erase_rows(wipe);
+    else
+        finish(wipe, region_wipe(wipe->region) ? NULL : strerror(errno));
+}
+
+void wipe_begin(struct region_process *region, const char *command, wipe_done *done, void *context)
+{
+    struct wipe *wipe = xmalloc(sizeof(*wipe));
+    *wipe = (struct wipe){
+        {.wanted = REGION_DEAD, .done = on_dead}, region, xstrdup(command), done, context};
+    if (region_store_url(region) != NULL)
+        region->restarting = false; /* a new process would take the store before the erase */
+    region_wait(region, &wipe->death);
+}
+
+void wipe_stop(struct cluster *cluster)
+{
+    cluster_each(region, cluster)
+        if (region->store.eraser != NULL)
+            process_signal(region->store.eraser, SIGKILL);
+}

@@ -161,10 +161,10 @@ list(FILTER aws_rooms EXCLUDE REGEX "[.]")
 tm_library(dax DIRS chaos/aws/dax/core LINKS region_api)
 tm_library(aws DIRS chaos/aws ${aws_rooms} LINKS dax live)
 tm_library(inject DIRS chaos/inject LINKS postgresql aws)
-tm_library(control DIRS chaos/live/control chaos/live/monitor LINKS inject workload)
-tm_embed(control console_file FILES chaos/live/console/*.html chaos/live/console/*.css chaos/live/console/*.mjs
-         chaos/live/console/*.svg)
-tm_embed(control openapi_source FILES chaos/live/control/openapi.yaml)
+tm_library(control DIRS chaos/control chaos/control/monitor LINKS inject workload)
+tm_embed(control console_file FILES chaos/control/console/*.html chaos/control/console/*.css chaos/control/console/*.mjs
+         chaos/control/console/*.svg)
+tm_embed(control openapi_source FILES chaos/control/openapi.yaml)
 tm_library(shares DIRS chaos/campaign LINKS report os)
 tm_library(run DIRS chaos/run LINKS control shares)
 tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus chaos/sim/copies chaos/sim

@@ -10,7 +10,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
-#include "chaos/live/control/control.h"
+#include "chaos/control/control.h"
 #include "chaos/tables/access/survey.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"

@@ -8,7 +8,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/cluster/render/render_internal.h"
 #include "chaos/cluster/status/diff.h"
-#include "chaos/live/control/control.h"
+#include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

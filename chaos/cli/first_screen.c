@@ -11,7 +11,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/render/render.h"
 #include "chaos/cluster/stack/stacks.h"
-#include "chaos/live/control/control.h"
+#include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
 
 void first_screen_print_json(const struct first_screen *screen)

@@ -4,7 +4,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/cluster/render/render_internal.h"
-#include "chaos/live/control/forget.h"
+#include "chaos/control/forget.h"
 #include "chaos/verdict/report/note.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"

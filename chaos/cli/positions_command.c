@@ -8,7 +8,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/cluster/render/render.h"
 #include "chaos/cluster/render/render_notes.h"
-#include "chaos/live/control/control.h"
+#include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"

@@ -43,7 +43,7 @@ class Installed:
     def test_a_cluster_serves_its_console_and_survives_a_region(self):
         with self.cluster(self.folder(), witnesses=["us-west-2"]) as cluster:
             console = Client(None, cluster.control_port)
-            sources = Path(ROOT, "chaos/live/console")
+            sources = Path(ROOT, "chaos/control/console")
             for path, name in ("/", "index.html"), ("/console.mjs", "console.mjs"):
                 self.assertEqual(console.http("GET", path)[::2], (200, (sources / name).read_bytes()))
 

@@ -112,7 +112,7 @@ class OpenApi(ClusterTest):
                 self.check_schema(schema)
 
     def test_the_source_has_the_same_routes_and_components(self):
-        source = yaml.safe_load(Path(ROOT, "chaos/live/control/openapi.yaml").read_text())
+        source = yaml.safe_load(Path(ROOT, "chaos/control/openapi.yaml").read_text())
         self.assertEqual(set(source["routes"]), {f"{method.upper()} {path}" for method, path in self.operations})
         self.assertEqual(source["components"], self.document["components"])
 

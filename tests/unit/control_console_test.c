@@ -17,8 +17,8 @@
 #include <cmocka.h>
 
 #include "chaos/cluster/status/runs.h"
-#include "chaos/live/control/console.h"
-#include "chaos/live/control/control.h"
+#include "chaos/control/console.h"
+#include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/client.h"

@@ -11,7 +11,7 @@
 
 #include "chaos/cluster/door/door_route.h"
 #include "chaos/cluster/render/render.h"
-#include "chaos/live/control/control.h"
+#include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

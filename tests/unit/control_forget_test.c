@@ -9,7 +9,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/cluster/status/status.h"
-#include "chaos/live/control/forget.h"
+#include "chaos/control/forget.h"
 #include "conflict/base/alloc.h"
 
 #define ID "000102030405060708090a0b0c0d0e0f"

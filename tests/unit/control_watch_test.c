@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "chaos/cluster/traffic.h"
-#include "chaos/live/monitor/watch.h"
+#include "chaos/control/monitor/watch.h"
 #include "conflict/base/check.h"
 #include "net/exchange.h"
 #include "net/server.h"

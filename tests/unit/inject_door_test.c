@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/live/control/control.h"
+#include "chaos/control/control.h"
 #include "chaos/verdict/journal/line.h"
 #include "chaos/verdict/journal/reader.h"
 #include "chaos/verdict/journal/writer.h"

@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Serves /v1/live-report, /v1/lost and /v1/journal. It also holds back each command that silences
+ * or starts a Region until all Regions have told their status, which takes about a millisecond.
+ * Otherwise the replica history could miss a table that was made just before its Region was wiped.
+ */
+
+#include <stdio.h>
+#include <time.h>
+
+#include "chaos/base/text/value.h"
+#include "chaos/control/monitor/live_report_internal.h"
+#include "conflict/base/alloc.h"
+
+enum { LIMIT_BYTES_MAX = 64 };
+enum { AHEAD_MS_MAX = 1000 }; /* a later since_ms is a mistake, such as a wrong unit */
+
+/* ---- Commands ---- */
+
+struct held_command {
+    struct watch_wait wait;
+    struct control_request *request;
+};
+
+static void release(struct watch_wait *wait, bool heard)
+{
+    struct held_command *held = container_of(wait, struct held_command, wait);
+    if (heard && !held->request->control->cluster->stopping)
+        control_serve(held->request);
+    else
+        control_refuse(held->request, 503, "%s",
+                       live_report_end_reason(held->request->control->cluster));
+    free(held);
+}
+
+bool live_report_hold(void *context, struct control_request *request)
+{
+    const struct live_report_config *config = live_report_config(context);
+    if (config->refusal != NULL)
+        return false;
+    struct held_command *held = xmalloc(sizeof(*held));
+    *held = (struct held_command){{.done = release}, request};
+    watch_refresh(config->watch, &held->wait);
+    return true;
+}
+
+struct held_kill {
+    struct watch_wait wait;
+    struct cluster_wait *kill;
+};
+
+static void release_kill(struct watch_wait *wait, bool heard)
+{
+    struct held_kill *held = container_of(wait, struct held_kill, wait);
+    held->kill->done(held->kill, heard);
+    free(held);
+}
+
+void live_report_hold_kill(void *context, struct cluster_wait *wait)
+{
+    const struct live_report_config *config = live_report_config(context);
+    if (config->watch == NULL) {
+        wait->done(wait, true);
+        return;
+    }
+    struct held_kill *held = xmalloc(sizeof(*held));
+    *held = (struct held_kill){{.done = release_kill}, wait};
+    watch_refresh(config->watch, &held->wait);
+}
+
+bool live_report_lacks_global(void *context, const struct region_process *region,
+                              struct bytes table)
+{
+    const struct watch *watch = live_report_config(context)->watch;
+    return watch != NULL && watch_lacks_global(watch, region->index, table);
+}
+
+/* ---- Questions ---- */
+
+static bool read_since(struct control_request *request, struct live_report_job *job)
+{
+    struct timespec wall;
+    uint64_t now_ns = uv_hrtime(), since_ms = 0;
+    clock_gettime(CLOCK_REALTIME, &wall);
+    uint64_t wall_ns = (uint64_t)wall.tv_sec * 1000 * LIVE_REPORT_MS_NS + (uint64_t)wall.tv_nsec;
+    if (!control_query_whole(request, "since_ms", 0, wall_ns / LIVE_REPORT_MS_NS + AHEAD_MS_MAX,
+                             &since_ms))
+        return false;
+    uint64_t ago_ns =
+        wall_ns > since_ms * LIVE_REPORT_MS_NS ? wall_ns - since_ms * LIVE_REPORT_MS_NS : 0;
+    struct bytes ago = control_query(request, "since");
+    if (ago.at != NULL && (since_ms != 0 || !value_time(ago, &ago_ns)))
+        return control_refuse(request, 400,
+                              "since: expected a time such as 90s or 10m, and no since_ms");
+    job->since_ns = now_ns > ago_ns ? now_ns - ago_ns : 0;
+    return true;
+}
+
+static bool read_scope(struct control_request *request, struct live_report_job *job)
+{
+    const struct cluster *cluster = request->control->cluster;
+    uint64_t from;
+    if (!control_query_regions(request, "from", 404, &from))
+        return false;
+    for (uint32_t i = 0; i < cluster->region_count && from != cluster_region_set(cluster); i++)
+        job->from |= (from >> cluster->regions[i].id & 1) << i;
+    job->kind = LIVE_REPORT_LOST;
+    if (!control_query_table(request))
+        return false;
+    snprintf(job->table, sizeof(job->table), "%s", request->table);
+    return true;
+}
+
+/* Such as max_failover=5s, for each limit that `tidemark report` has. */
+static bool read_limit(struct control_request *request, enum scenario_metric metric,
+                       struct live_report_job *job)
+{
+    const struct metric_info *info = scenario_metric_info(metric);
+    struct bytes value = control_query(request, text_phrase("max_%s", info->name).text);
+    bool is_time = info->unit == METRIC_UNIT_TIME;
+    uint64_t most;
+    if (value.at == NULL)
+        return true;
+    if (info->option == NULL || scenario_metric_is_of_homes(metric))
+        return control_refuse(request, 400, "max_%s: only a scenario can limit it", info->name);
+    if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))
+        return control_refuse(request, 400, "max_%s: expected %s", info->name,
+                              is_time ? "a time such as 5s or 500ms" : "a whole number");
+    job->limit_texts[metric] = text_phrase("%s <=%.*s", info->name, (int)value.len, value.at);
+    job->limits[job->limit_count++] = (struct scenario_expect){
+        metric, .region = SCENARIO_REGION_ALL, .comparison = SCENARIO_AT_MOST,
+        .limit = (double)most, .text = job->limit_texts[metric].text};
+    return true;
+}
+
+static bool read_format(struct control_request *request, struct live_report_job *job)
+{
+    static const char *const formats[] = {
+        [LIVE_REPORT_HTML] = "html", [LIVE_REPORT_JSON] = "json", [LIVE_REPORT_BOTH] = "both"};
+    static const char *const limits[] = {"rpo", "missing", "failover"}; /* of `tidemark report` */
+    for (size_t i = 0; i < array_len(limits); i++)
+        if (control_query(request, limits[i]).at != NULL)
+            return control_refuse(request, 400,
+                                  "%s: this route takes limits as max_KEY, such as max_missing=0",
+                                  limits[i]);
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
+        if (!read_limit(request, metric, job))
+            return false;
+    struct bytes format = control_query(request, "format");
+    for (job->kind = LIVE_REPORT_HTML; job->kind < array_len(formats); job->kind++)
+        if (format.at == NULL || bytes_is(format, formats[job->kind]))
+            return true;
+    return control_refuse(request, 400, "format: expected html, json or both");
+}
+
+static bool read_units(const struct live_report_config *config, struct control_request *request,
+                       struct live_report_job *job)
+{
+    struct bytes units = control_query(request, "units");
+    job->units = config->record->scenario->workload.units;
+    return units.at == NULL || scenario_units_find(units, &job->units) ||
+           control_refuse(request, 400, "units: expected " SCENARIO_UNITS_EXPECTED);
+}
+
+static bool read_filter(struct control_request *request, struct live_report_job *job)
+{
+    struct bytes bad = control_query(request, "bad");
+    job->kind = LIVE_REPORT_JOURNAL;
+    job->only_bad = bytes_is(bad, "true");
+    return job->only_bad || bad.at == NULL || bytes_is(bad, "false") ||
+           control_refuse(request, 400, "bad: expected true or false");
+}
+
+static void ask_next_page(struct live_report *report, struct control_request *request)
+{
+    uint64_t cursor = 0;
+    if (!control_query_whole(request, "cursor", 0, INT64_MAX, &cursor))
+        return;
+    struct live_report_job *job = live_listing_resume(live_report_paused(report), cursor);
+    if (job == NULL) {
+        control_refuse(request, 410,
+                       "the rest of this listing is gone: its cursor was used or has expired, or "
+                       "the cluster was reset; begin again");
+        return;
+    }
+    job->request = request;
+    live_report_enqueue(report, job);
+}
+
+static bool can_judge(const struct live_report_config *config, struct control_request *request)
+{
+    if (config->refusal != NULL)
+        return control_refuse(request, 409, "%s", config->refusal);
+    return config->record->began_ns != 0 || control_refuse(request, 409, "the run has not begun");
+}
+
+void live_report_api(void *context, struct control_request *request, enum control_question question)
+{
+    static bool (*const read_rest[])(struct control_request *, struct live_report_job *) = {
+        [CONTROL_ASK_REPORT] = read_format,
+        [CONTROL_ASK_LOST] = read_scope,
+        [CONTROL_ASK_JOURNAL] = read_filter};
+    if (question == CONTROL_ASK_JOURNAL && control_query(request, "cursor").at != NULL) {
+        ask_next_page(context, request);
+        return;
+    }
+    struct live_report_job *job = xcalloc(1, sizeof(*job));
+    const struct live_report_config *config = live_report_config(context);
+    job->request = request;
+    if (can_judge(config, request) && read_since(request, job) &&
+        read_units(config, request, job) && read_rest[question](request, job))
+        live_report_enqueue(context, job);
+    else
+        free(job);
+}

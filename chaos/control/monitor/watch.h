@@ -1,0 +1,63 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CONTROL_MONITOR_WATCH_H
+#define CONTROL_MONITOR_WATCH_H
+
+/* What the Regions say of themselves while a run goes on: each is asked for its status every 100
+ * ms, never twice at a time. From it come the samples of an outcome, the marks of leaders, and the
+ * answer to "have they all the same by now?". Only answers that were asked for after `since` count
+ * there, for an old one may be of a better time. */
+
+#include <stdbool.h>
+#include <stdint.h>
+
+#include "chaos/cluster/cluster.h"
+#include "chaos/cluster/status/replica_history.h"
+
+struct watch;
+
+struct watch_wait {
+    struct list link;
+    uint64_t since_ns;
+    void (*done)(struct watch_wait *wait, bool heard); /* not heard: the watch is being freed */
+};
+
+struct watch *watch_new(struct cluster *cluster, struct outcome *outcome);
+/* Also watches the Regions that the cluster has got since. */
+void watch_add_regions(struct watch *watch);
+void watch_free(struct watch *watch);
+/* Every 100 ms: notes a sample and asks again. */
+void watch_tick(struct watch *watch, uint64_t now_ns);
+/* Asks every running Region now. `wait` is done when all have answered or timed out; if none runs,
+ * from within this call. Waits are done in the order in which they came. */
+void watch_refresh(struct watch *watch, struct watch_wait *wait);
+/* Notes a sample from the last answers. For `up`, which does not tick. */
+void watch_sample(struct watch *watch, uint64_t now_ns);
+/* Of the last answers together. */
+size_t watch_answer_bytes(const struct watch *watch);
+/* Bounds the replica history of a cluster that runs for days. Once it holds so many bytes about
+ * deleted tables and ended processes, a second replica history is begun beside it. That one
+ * replaces the first when it holds as much. Returns the time from which the replica history is
+ * whole; 0: from the start. */
+uint64_t watch_renew_history(struct watch *watch, size_t past_bytes_max);
+/* Whether every counted table is in all its members (replica_history_members), has nothing to send
+ * and as many items as elsewhere, in two answers of each data Region; and strong ones are caught up
+ * and led. A table that no Region has is not waited for. */
+bool watch_converged(const struct watch *watch, uint64_t since_ns);
+/* Bits of the data Regions that run and have no table any more, though they had some. */
+uint64_t watch_gone(const struct watch *watch, uint64_t since_ns);
+/* Whether every member of every group has all entries applied, and serves. */
+bool watch_caught_up(const struct watch *watch, uint64_t since_ns);
+/* Whether every group has a leader that serves, and one only. */
+bool watch_led(const struct watch *watch, uint64_t since_ns);
+/* How many tombstones the data Regions hold together; UINT64_MAX: one has not said. */
+uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns);
+/* All tables that the Regions have told of, with their replicas and log numbers. */
+struct replica_history *watch_history(struct watch *watch);
+/* Whether the Region's last answer shows no such table, or one without a replica. */
+bool watch_lacks_global(const struct watch *watch, uint32_t index, struct bytes table);
+/* Regions that lead, as bits. */
+uint64_t watch_leaders(const struct watch *watch);
+/* Who leads the table, or most groups (NULL); SCENARIO_REGION_NONE. */
+uint8_t watch_leader_of(const struct watch *watch, const char *table);
+
+#endif

@@ -187,7 +187,7 @@ endif()
 
 # Preloaded into the Regions of chaos runs, between LevelDB and the kernel; never sanitized, as it stands below
 # what the sanitizers stand on.
-add_library(tidemark-disk MODULE chaos/shim/disk.c chaos/shim/disk_rules.c)
+add_library(tidemark-disk MODULE chaos/inject/shim/disk.c chaos/inject/shim/disk_rules.c)
 set_target_properties(tidemark-disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 if(TIDEMARK_SANITIZE)
   target_compile_options(tidemark-disk PRIVATE -fno-sanitize=all)

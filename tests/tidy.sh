@@ -126,7 +126,7 @@ rule_upward() { # a call may only go down, too, but for those that an upward.h n
     {
         sources | grep '/upward\.h$' | xargs grep -ohE '^[a-z].*\(' | sed -E 's/.*[ *]([a-z_]+)\($/may \1/'
         echo may store_postgresql_{act,describe,open,readers} # the build chooses one of two engines
-        sources | grep -vE '^chaos/(shim/|main)' | while read -r source; do
+        sources | grep -vE '^chaos/(inject/shim/|main)' | while read -r source; do
             printf '%s\n' "$build"/CMakeFiles/*.dir/"$source".o
         done | grep -vF '*' | xargs nm -A -g --format=posix | sed -E 's|^.*\.dir/(.*)\.o: |symbol \1 |'
     } | awk -v table="$here/tidy/rooms.txt" "$rooms"'

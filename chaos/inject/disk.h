@@ -2,13 +2,13 @@
 #ifndef INJECT_DISK_H
 #define INJECT_DISK_H
 
-/* One Region's disk: the harness's end of the shim (chaos/shim/disk.h), and what is done to the
- * files themselves, which needs no shim. */
+/* One Region's disk: the harness's end of the shim (chaos/inject/shim/disk.h), and what is done to
+ * the files themselves, which needs no shim. */
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/shim/disk.h"
+#include "chaos/inject/shim/disk.h"
 #include "conflict/base/bytes.h"
 #include "conflict/base/rng.h"
 

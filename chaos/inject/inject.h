@@ -47,7 +47,7 @@ struct inject_config {
 };
 
 /* Between cluster_init and cluster_start: gives links the shapes that the scenario says, and, if
- * the scenario has faults of the disk, each Region the shim (chaos/shim/) that they need. */
+ * the scenario has faults of the disk, each Region the shim (chaos/inject/shim/) that they need. */
 struct inject *inject_new(const struct inject_config *config);
 /* Ends what holds, without waiting. Before cluster_deinit; the processes may have ended before. */
 void inject_free(struct inject *inject);

@@ -19,7 +19,7 @@
 #include "chaos/base/os/identity.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
-#include "chaos/shim/disk.h"
+#include "chaos/inject/shim/disk.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

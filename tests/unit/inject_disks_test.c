@@ -13,7 +13,7 @@
 #include <cmocka.h>
 
 #include "chaos/inject/inject_internal.h"
-#include "chaos/shim/disk.h"
+#include "chaos/inject/shim/disk.h"
 #include "tests/lib/inject/grounds.h"
 
 #define HEAD(mode, durability)                                                                     \

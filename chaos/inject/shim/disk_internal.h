@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef SHIM_DISK_INTERNAL_H
-#define SHIM_DISK_INTERNAL_H
+#ifndef INJECT_SHIM_DISK_INTERNAL_H
+#define INJECT_SHIM_DISK_INTERNAL_H
 
 /* Between disk.c, which stands in for the calls and keeps account of files, and disk_rules.c, which
  * says what becomes of them. */
@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "chaos/shim/disk.h"
+#include "chaos/inject/shim/disk.h"
 
 extern struct disk_control *control; /* NULL: the library is loaded and has nothing to do */
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef SHIM_DISK_H
-#define SHIM_DISK_H
+#ifndef INJECT_SHIM_DISK_H
+#define INJECT_SHIM_DISK_H
 
 /* The file that the harness and the disk shim of one Region share, mapped by both. The harness
  * writes rules, the shim obeys them and counts; the shim writes down what of each file is synced,

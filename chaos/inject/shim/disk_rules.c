@@ -11,7 +11,7 @@
 #include <sys/mman.h>
 #include <time.h>
 
-#include "chaos/shim/disk_internal.h"
+#include "chaos/inject/shim/disk_internal.h"
 
 enum { MAPS_MAX = 1024, PIECE_BYTES = 65536 };
 #define NS_PER_S UINT64_C(1000000000)

@@ -22,7 +22,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "chaos/shim/disk_internal.h"
+#include "chaos/inject/shim/disk_internal.h"
 
 #define EXPORTED __attribute__((visibility("default")))
 

@@ -165,12 +165,12 @@ tm_library(control DIRS chaos/control chaos/control/monitor LINKS inject workloa
 tm_embed(control console_file FILES chaos/control/console/*.html chaos/control/console/*.css chaos/control/console/*.mjs
          chaos/control/console/*.svg)
 tm_embed(control openapi_source FILES chaos/control/openapi.yaml)
-tm_library(shares DIRS chaos/campaign LINKS report os)
+tm_library(shares DIRS chaos/run/campaign LINKS report os)
 tm_library(run DIRS chaos/run LINKS control shares)
 tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus chaos/sim/copies chaos/sim
            LINKS region_core check)
 tm_library(simulate DIRS chaos/sim/scenario chaos/sim/search LINKS sim run)
-tm_library(cli DIRS chaos/cli chaos/explore/command LINKS simulate)
+tm_library(cli DIRS chaos/cli chaos/run/explore LINKS simulate)
 
 add_executable(tidemark-region region/main.c)
 add_executable(tidemark-witness region/witness_main.c)

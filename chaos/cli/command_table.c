@@ -4,12 +4,12 @@
 #include "chaos/cli/command_table.h"
 
 #include "chaos/base/text/text.h"
-#include "chaos/campaign/worker.h"
 #include "chaos/cluster/render/render.h"
 #include "chaos/cluster/status/diff.h"
 #include "chaos/control/control.h"
 #include "chaos/control/region_ask.h"
 #include "chaos/explore/search.h"
+#include "chaos/run/campaign/worker.h"
 #include "chaos/scenario/request_fault.h"
 #include "conflict/base/alloc.h"
 #include "conflict/home.h"

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/campaign/worker.h"
 #include "chaos/cli/command.h"
 #include "chaos/cli/command_table.h"
+#include "chaos/run/campaign/worker.h"
 #include "chaos/scenario/random.h"
 #include "chaos/sim/scenario/play.h"
 #include "chaos/sim/search/batch.h"

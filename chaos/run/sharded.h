@@ -5,7 +5,7 @@
 /* `chaos run --shard`: the runs of one share, each in DIR/seed-N. Only a run that fails keeps its
  * folder. The scenario's text is read once, so a change of the file does not reach later runs. */
 
-#include "chaos/campaign/share.h"
+#include "chaos/run/campaign/share.h"
 
 struct sharded_options {
     const struct scenario *scenario;

@@ -3,7 +3,7 @@
  * is presented in every form, and no control character may reach the terminal. Each line is also
  * read as an entry of lost.ndjson. */
 
-#include "chaos/campaign/present.h"
+#include "chaos/run/campaign/present.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

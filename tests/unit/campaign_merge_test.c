@@ -9,8 +9,8 @@
 
 #include <cmocka.h>
 
-#include "chaos/campaign/present.h"
-#include "chaos/campaign/worker.h"
+#include "chaos/run/campaign/present.h"
+#include "chaos/run/campaign/worker.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"

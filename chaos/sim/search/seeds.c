@@ -7,7 +7,7 @@
 #include <stdio.h>
 
 #include "chaos/base/os/terminal.h"
-#include "chaos/campaign/worker.h"
+#include "chaos/run/campaign/worker.h"
 #include "chaos/scenario/random.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/scenario/play.h"

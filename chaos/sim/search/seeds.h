@@ -6,7 +6,7 @@
  * `merge` plays. A line of a share depends on its seed alone, except that only the first three
  * failures of a share are made smaller. */
 
-#include "chaos/campaign/merge.h"
+#include "chaos/run/campaign/merge.h"
 #include "chaos/sim/search/batch.h"
 
 struct seeds_options {

@@ -8,7 +8,7 @@
 
 #include <stdbool.h>
 
-#include "chaos/campaign/share.h"
+#include "chaos/run/campaign/share.h"
 #include "chaos/scenario/scenario.h"
 #include "chaos/sim/world.h"
 #include "chaos/verdict/judge/outcome.h"

@@ -1,0 +1,151 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* report.html of a campaign, made of the parts of a run's page: the verdict, the distributions, the
+ * failed runs and the plan. */
+
+#include "chaos/run/campaign/present.h"
+
+#include <inttypes.h>
+
+#include "chaos/base/text/text.h"
+#include "chaos/verdict/report/report.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { FAILURES_SHOWN_MAX = 1000 };
+
+static void put_header(struct page *page, const struct campaign *campaign)
+{
+    const struct share_plan *plan = &campaign->plan;
+    struct buf text cleanup(buf_deinit) = {0};
+    page_put(page,
+             "<header>\n<p class=\"muted\">" PRESENT_PAGE_TITLE " of %s runs</p>\n<h1>%s</h1>\n",
+             plan->simulated ? "simulated" : "chaos", plan->name);
+    if (plan->mode_count == 0) {
+        page_put(page, "<dl id=\"summary\">\n");
+        for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
+            present_figure(campaign, figure, &text);
+            page_fact(page, share_figures[figure].name, page_keep(page, &text));
+        }
+        page_put(page, "</dl>\n");
+    }
+    present_results(campaign->results, &text);
+    page_verdict(page, campaign_gravest(campaign->results), buf_text(&text));
+    for (uint32_t i = 0; i < campaign->note_count; i++)
+        page_put(page, "<p class=\"doubt\">%s</p>\n", campaign->notes[i]);
+    page_put(page, "</header>\n<main>\n");
+}
+
+static void put_figure_row(struct page *page, const struct campaign *campaign,
+                           enum share_figure figure)
+{
+    static const uint32_t percents[] = {0, 50, 90, 99, 100};
+    const struct distribution *distribution = &campaign->figures[figure];
+    page_put(page, "<tr><th scope=\"row\">%s</th>", share_figure_key(figure));
+    for (size_t i = 0; i < array_len(percents); i++)
+        page_number(page,
+                    present_value(figure, distribution_percentile(distribution, percents[i])).text);
+    page_numbers(page, text_count(distribution->known).text, text_count(distribution->unknown).text,
+                 NULL);
+}
+
+static void put_distributions(struct page *page, const struct campaign *campaign)
+{
+    page_put(page, "<h2 id=\"figures\">Distributions</h2>\n");
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+        if (campaign->figures[figure].known > 0)
+            present_chart(page, campaign, figure);
+    page_table(page, "Percentiles of the runs in which the measurement is known", "Measurement",
+               "#Best", "#Median", "#90 %", "#99 %", "#Worst", "#Known in", "#Unknown in", NULL);
+    for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
+        put_figure_row(page, campaign, figure);
+    page_table_end(page);
+}
+
+/* Each part of the path is encoded, so a folder's name stays a name. */
+static void put_link(struct page *page, const char *link)
+{
+    if (link == NULL)
+        return;
+    char *path cleanup(text_release) = xstrdup(link);
+    struct buf folder cleanup(buf_deinit) = {0};
+    for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
+        text_percent_encode(part, &folder);
+        buf_append_u8(&folder, '/');
+    }
+    page_put(page, " <a href=\"./%s" REPORT_PAGE_NAME "\">Report</a>", buf_text(&folder));
+}
+
+static void put_command(struct page *page, const char *label, const char *command)
+{
+    if (command == NULL)
+        return;
+    if (label != NULL)
+        page_put(page, "<p class=\"muted\">%s</p>", label);
+    page_put(page, "<pre><code>%s</code></pre>", command);
+}
+
+static void put_failure(struct page *page, const struct campaign *campaign,
+                        const struct campaign_failure *failure)
+{
+    struct buf name cleanup(buf_deinit) = {0};
+    present_run_name(campaign, failure, &name);
+    page_put(page, "<li><span class=\"badge %s\">%s</span>%s",
+             failure->result == OUTCOME_WRONG ? "bad" : "doubt", page_keep(page, &name),
+             failure->verdict);
+    put_link(page, failure->link);
+    put_command(page, NULL, failure->again);
+    put_command(page, "With the fewest faults and operations:", failure->smaller);
+    if (failure->simulator.verdict != NULL) {
+        page_put(page, "<p class=\"muted\">In the simulator: %s</p>", failure->simulator.verdict);
+        put_command(page, NULL, failure->simulator.again);
+    }
+    page_put(page, "</li>\n");
+}
+
+static void put_failures(struct page *page, const struct campaign *campaign)
+{
+    page_put(page, "<h2 id=\"failures\">Failed runs</h2>\n<p>%s</p>\n<ol class=\"ops\">\n",
+             campaign->plan.simulated
+                 ? "Each command repeats its run exactly."
+                 : "A seed repeats the choices of a run on processes, but not its timing. The "
+                   "simulator repeats its own runs exactly.");
+    for (uint32_t i = 0; i < campaign->failure_count && i < FAILURES_SHOWN_MAX; i++)
+        put_failure(page, campaign, &campaign->failures[i]);
+    page_put(page, "</ol>\n");
+    page_cut(page, "failed runs in junit.xml", FAILURES_SHOWN_MAX, campaign->failure_count);
+}
+
+static void put_about(struct page *page, const struct campaign *campaign)
+{
+    const struct share_plan *plan = &campaign->plan;
+    page_fold(page, "about", "About this report", false);
+    page_put(page, "<dl class=\"facts\">\n");
+    page_fact(
+        page, "Seeds",
+        text_phrase("%" PRIu64 " to %" PRIu64, plan->first, plan->first + plan->seeds - 1).text);
+    page_fact(page, "Shards", text_count(plan->place.count).text);
+    if (*plan->options != 0)
+        page_fact(page, "Options", plan->options);
+    page_fact(page, "Tidemark", plan->release);
+    page_put(page, "</dl>\n");
+    if (*plan->text != 0) {
+        page_put(page, "<details><summary>The scenario</summary>\n");
+        put_command(page, NULL, plan->text);
+        page_put(page, "</details>\n");
+    }
+    page_fold_end(page);
+}
+
+void present_page(const struct campaign *campaign, struct buf *to)
+{
+    struct page page cleanup(page_deinit) = {0};
+    page_begin(&page, PRESENT_PAGE_TITLE, campaign->plan.name);
+    put_header(&page, campaign);
+    if (campaign->plan.mode_count == 0)
+        put_distributions(&page, campaign);
+    if (campaign->failure_count > 0)
+        put_failures(&page, campaign);
+    put_about(&page, campaign);
+    page_end(&page);
+    buf_append_bytes(to, buf_view(&page.to));
+}

@@ -1,0 +1,23 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef RUN_EXPLORE_FILES_H
+#define RUN_EXPLORE_FILES_H
+
+/* Writes the files of a search. README.md lists them. */
+
+#include "chaos/run/explore/command.h"
+
+/* Among the outputs: that of the run which has ended the search. */
+#define FILES_PROBLEM "problem"
+
+struct files {
+    const char *directory;
+    struct share_place shard; /* count 0: the report is that of a whole search */
+    const json_t *outputs;    /* of failed runs, by story; may be NULL */
+};
+
+/* Makes the directory, and removes the files of an earlier search. False: `error` says why. */
+bool files_clear(const struct files *files, struct buf *error);
+/* Writes the files, names them in the report, and prints it. Returns the exit code. */
+int files_conclude(const struct files *files, json_t *report, bool json);
+
+#endif

@@ -1,0 +1,437 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Follows the loop of ../README.md. One request of it is under way at a time, and `then` takes its
+ * answer. While the program runs, a second request waits for a crash or a timeout.
+ *
+ *   start -> begin -> next -> program -> [heal -> check] -> result -> next ... -> report -> stop */
+
+#include "chaos/run/explore/job.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "chaos/base/os/terminal.h"
+#include "chaos/base/text/file.h"
+#include "chaos/cluster/config/config_table.h"
+#include "chaos/explore/planner.h"
+#include "chaos/explore/report_internal.h"
+#include "chaos/run/explore/files.h"
+#include "chaos/run/explore/message.h"
+#include "chaos/workload/exec.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/json/json.h"
+
+enum { ANSWER_MS_MAX = 300000, ANSWER_BYTES_MAX = 256 << 20, LOG_TOLD_BYTES = 8192 };
+enum { CHECK_FACTOR = 10, CHECK_EXTRA_MS = 30000 }; /* as for a run */
+
+static bool has_place(const struct job *job, const char *option)
+{
+    json_each(word, job->plan->setting->places)
+        if (word_at % 2 == 0 && strcmp(json_string_value(word), option) == 0)
+            return true;
+    return false;
+}
+
+/* ---- The end ---- */
+
+static void cancel(struct client_request **request)
+{
+    if (*request != NULL)
+        client_cancel(steal(request));
+}
+
+/* It is called again when the cluster or the program has ended. */
+static void stop(struct job *job)
+{
+    cancel(&job->request);
+    cancel(&job->wait);
+    uv_timer_stop(&job->check_timer);
+    program_kill(&job->program);
+    if (job->cluster != NULL && job->stage != JOB_STOPPING)
+        process_signal(job->cluster, SIGTERM);
+    job->stage = job->cluster != NULL || job->program.runs ? JOB_STOPPING : JOB_OVER;
+}
+
+/* The cluster's log tells of each Region that a fault kills, so it is shown only after a failure.
+ * The notes of the start are shown too. */
+static void tell_log(const struct job *job)
+{
+    char text[LOG_TOLD_BYTES];
+    off_t end = lseek(job->log, 0, SEEK_END), len = (off_t)sizeof(text);
+    ssize_t count = pread(job->log, text, sizeof(text), end > len ? end - len : 0);
+    if (count > 0)
+        fwrite(text, 1, (size_t)count, stderr);
+}
+
+static void fail(struct job *job, const char *what, const char *reason)
+{
+    tell_log(job);
+    buf_printf(&job->error, "%s: %s", what, reason);
+    stop(job);
+}
+
+/* ---- Requests ---- */
+
+static json_t *read_answer(const struct http_answer *answer)
+{
+    return json_loadb((const char *)answer->body.at, answer->body.len, JSON_ALLOW_NUL, NULL);
+}
+
+static void on_answer(void *context, const struct http_answer *answer)
+{
+    struct job *job = context;
+    json_t *json cleanup(json_release) = read_answer(answer);
+    job->request = NULL;
+    if (answer->status == 200 && json != NULL)
+        job->then(job, json);
+    else if (answer->status == 0)
+        fail(job, "the cluster gave no answer", answer->failure);
+    else
+        fail(job, "the search cannot go on", json_get_text_or(json, "error", "no reason is given"));
+}
+
+/* Takes the body, which may be NULL. */
+static void ask(struct job *job, const char *method, const char *path, json_t *body,
+                void (*then)(struct job *job, json_t *answer))
+{
+    const struct http_header type = {bytes_literal("content-type"),
+                                     bytes_literal("application/json")};
+    char *text cleanup(text_release) = body != NULL ? json_dumps(body, JSON_COMPACT) : xstrdup("");
+    const struct client_call call = {bytes_text(method), bytes_text(path),           &type, 1,
+                                     bytes_text(text),   .timeout_ms = ANSWER_MS_MAX};
+    json_decref(body);
+    check(job->request == NULL);
+    job->stage = JOB_ASKING;
+    job->then = then;
+    job->request = client_send(job->client, &call, on_answer, job);
+}
+
+/* ---- Reports ---- */
+
+static void keep_output(struct job *job, const char *key)
+{
+    const struct buf *output = &job->program.output;
+    if (output->len > 0 && json_object_get(job->outputs, key) == NULL)
+        json_object_set_new(job->outputs, key,
+                            json_stringn_nocheck((const char *)output->at, output->len));
+}
+
+/* Only the outputs of listed stories are kept, so the lists' limits bound their memory. */
+static void take_report(struct job *job, json_t *report)
+{
+    json_t *listed cleanup(json_release) = json_object();
+    json_decref(job->report);
+    job->report = json_incref(report);
+    if (job->run.failed)
+        keep_output(job, json_get_text(job->run.order, "story"));
+    for (enum explore_list list = 0; list < EXPLORE_HAZARDS; list++) {
+        json_each(finding, json_object_get(report, explore_report_lists[list].member)) {
+            const char *story = json_get_text(finding, "story");
+            json_object_set(listed, story, json_object_get(job->outputs, story));
+        }
+    }
+    json_object_clear(job->outputs);
+    json_object_update(job->outputs, listed);
+    if (json_get_text(report, "problem") != NULL)
+        keep_output(job, FILES_PROBLEM);
+}
+
+static void on_ended(struct job *job, json_t *answer)
+{
+    (void)answer;
+    stop(job);
+}
+
+/* A directory of the user's gets back the data that it had before the search. */
+static void on_last_report(struct job *job, json_t *report)
+{
+    take_report(job, report);
+    if (has_place(job, "--data"))
+        ask(job, "DELETE", "/v1/explore", NULL, on_ended);
+    else
+        stop(job);
+}
+
+static void finish(struct job *job)
+{
+    ask(job, "GET", "/v1/explore", NULL, on_last_report);
+}
+
+/* ---- A run ---- */
+
+static void on_next(struct job *job, json_t *order);
+
+static void go_on(struct job *job)
+{
+    if (job->interrupted)
+        finish(job);
+    else
+        ask(job, "POST", "/v1/explore/next", NULL, on_next);
+}
+
+static void on_report(struct job *job, json_t *report)
+{
+    take_report(job, report);
+    go_on(job);
+}
+
+static void on_progress(struct job *job, json_t *progress)
+{
+    json_decref(job->progress);
+    job->progress = json_incref(progress);
+    if (job->run.failed)
+        ask(job, "GET", "/v1/explore", NULL, on_report);
+    else
+        go_on(job);
+}
+
+static void give_result(struct job *job, enum planner_end end)
+{
+    const struct program *program = &job->program;
+    struct buf message cleanup(buf_deinit) = {0};
+    job->run.failed = end != PLANNER_PASSED;
+    if (job->run.failed && program->output.len > program->newest)
+        message_pick(
+            bytes_make(program->output.at + program->newest, program->output.len - program->newest),
+            &message);
+    if (end == PLANNER_CHECK_FAILED && job->run.timed_out)
+        buf_printf(&message, "%s(The check did not end in time, and was killed.)",
+                   message.len > 0 ? "\n" : "");
+    ask(job, "POST", "/v1/explore/result",
+        json_pack("{s:s, s:s}", "end", planner_end_name(end), "message", buf_text(&message)),
+        on_progress);
+}
+
+static bool start(struct job *job, enum job_stage stage, char *const *argv)
+{
+    job->stage = stage;
+    if (program_start(&job->program, argv, job->environment.at, &job->error))
+        return true;
+    stop(job);
+    return false;
+}
+
+static void on_check_timer(uv_timer_t *timer)
+{
+    struct job *job = timer->data;
+    job->run.timed_out = true;
+    program_kill(&job->program);
+}
+
+static void on_healed(struct job *job, json_t *answer)
+{
+    (void)answer;
+    struct text_list words cleanup(text_list_deinit) = {0};
+    text_list_extend(&words, "/bin/sh", "-c", job->plan->check, NULL);
+    job->run.check_began_ms = uv_now(&job->loop->uv);
+    if (start(job, JOB_CHECK, words.at))
+        uv_timer_start(&job->check_timer, on_check_timer,
+                       job->check_ms_max > 0 ? job->check_ms_max
+                                             : json_get_whole(job->run.order, "timeout_ms"),
+                       0);
+}
+
+static void on_check_ended(struct job *job, int code)
+{
+    uv_timer_stop(&job->check_timer);
+    if (job->check_ms_max == 0)
+        job->check_ms_max =
+            CHECK_FACTOR * (uv_now(&job->loop->uv) - job->run.check_began_ms) + CHECK_EXTRA_MS;
+    give_result(job, code == 0 ? PLANNER_PASSED : PLANNER_CHECK_FAILED);
+}
+
+static void on_event(void *context, const struct http_answer *answer)
+{
+    struct job *job = context;
+    json_t *json cleanup(json_release) = read_answer(answer);
+    job->wait = NULL;
+    if (job->stage != JOB_PROGRAM)
+        return;
+    job->run.crashed = json_has_text(json, "event", "crash");
+    job->run.timed_out = json_has_text(json, "event", "timeout");
+    if (job->run.crashed || job->run.timed_out)
+        program_kill(&job->program);
+    else
+        fail(job, "the run was ended from outside",
+             answer->status == 0 ? answer->failure
+                                 : "the program has stopped the cluster, or searches it too");
+}
+
+static void start_program(struct job *job)
+{
+    const struct phrase path =
+        text_phrase("/v1/explore/wait?run=%lld", json_get_integer(job->run.order, "run"));
+    const struct client_call call = {bytes_literal("GET"), .path = bytes_text(path.text)};
+    job->run.crashed = false;
+    cancel(&job->wait);
+    if (start(job, JOB_PROGRAM, job->plan->program))
+        job->wait = client_send(job->client, &call, on_event, job);
+}
+
+static void on_program_ended(struct program *program, int code)
+{
+    struct job *job = container_of(program, struct job, program);
+    if (job->stage == JOB_STOPPING) {
+        stop(job);
+    } else if (job->interrupted) {
+        finish(job);
+    } else if (job->stage == JOB_CHECK) {
+        on_check_ended(job, code);
+    } else if (job->run.crashed) {
+        if (program->echo != NULL)
+            fputs("tidemark: the fault has killed the program, and starts it again\n", stderr);
+        start_program(job);
+    } else if (code != 0) {
+        give_result(job, job->run.timed_out ? PLANNER_TIMED_OUT : PLANNER_FAILED);
+    } else if (job->plan->check == NULL) {
+        give_result(job, PLANNER_PASSED);
+    } else {
+        job->run.timed_out = false;
+        ask(job, "POST", "/v1/explore/heal", NULL, on_healed);
+        job->stage = JOB_HEALING;
+    }
+}
+
+static void on_next(struct job *job, json_t *order)
+{
+    if (job->interrupted || json_get_flag(order, "done")) {
+        finish(job);
+        return;
+    }
+    json_decref(job->run.order);
+    job->run = (struct job_run){.order = json_incref(order)};
+    program_forget_output(&job->program);
+    check(ftruncate(job->log, 0) == 0);
+    start_program(job);
+}
+
+/* ---- The cluster ---- */
+
+/* The line of `up --json`. */
+static void on_line(void *context, struct bytes line)
+{
+    struct job *job = context;
+    const struct config *config = job->plan->setting->config;
+    struct buf regions cleanup(buf_deinit) = {0};
+    json_t *screen cleanup(json_release) = json_loadb((const char *)line.at, line.len, 0, NULL);
+    const json_t *tls = json_object_get(screen, "tls");
+    const char *control = json_get_text(screen, "control");
+    if (job->client != NULL || control == NULL)
+        return;
+    for (uint32_t i = 0; i < config->region_count; i++)
+        buf_printf(&regions, "%s%s", i > 0 ? "," : "", region_id_name(config->regions[i]));
+    exec_environment(&(struct exec_cluster){.door = json_get_text(screen, "endpoint"),
+                                            .control = control,
+                                            .regions = buf_text(&regions),
+                                            .ca_file = json_get_text(tls, "ca_file"),
+                                            .service = json_get_text(screen, "service_url"),
+                                            .seed = config->seed,
+                                            .tls = tls != NULL,
+                                            .explores = true},
+                     &job->environment);
+    job->client = client_new(
+        job->loop, &(struct client_config){control, .answer_bytes_max = ANSWER_BYTES_MAX});
+}
+
+/* Shard I of N holds exactly the shards I * J to I * J + J - 1 of N * J. */
+static void on_ready(void *context)
+{
+    struct job *job = context;
+    const struct job_plan *plan = job->plan;
+    const struct share_place whole = {1, 1}, shard = plan->shard.count > 0 ? plan->shard : whole;
+    if (job->stage != JOB_STARTING)
+        return;
+    if (job->client == NULL) {
+        fail(job, "the cluster has not told its address", "it may have too many tables");
+        return;
+    }
+    if (job->index == 0)
+        tell_log(job);
+    check(ftruncate(job->log, 0) == 0);
+    json_t *body = json_copy(plan->search);
+    json_object_set_new(body, "shard",
+                        json_pack("{s:i, s:i}", "index",
+                                  (int)((shard.index - 1) * plan->job_count + job->index), "count",
+                                  (int)(shard.count * plan->job_count)));
+    ask(job, "POST", "/v1/explore", body, on_progress);
+}
+
+static void on_exited(void *context, int code, int signal)
+{
+    struct job *job = context;
+    job->cluster = NULL;
+    if (job->stage == JOB_STOPPING)
+        stop(job);
+    else
+        fail(job,
+             job->stage == JOB_STARTING ? "the cluster did not start" : "the cluster has ended",
+             signal != 0 ? strsignal(signal) : text_phrase("exit code %d", code).text);
+}
+
+/* Of two equal options, the later one counts. */
+static void write_command(const struct job *job, const char *data, struct text_list *to)
+{
+    const struct explore_setting *setting = job->plan->setting;
+    char *self cleanup(text_release) = realpath("/proc/self/exe", NULL);
+    text_list_extend(to, self != NULL ? self : "/proc/self/exe", "up", "--json", "--port", "0",
+                     "--control", "127.0.0.1:0", "--data", data, NULL);
+    if (setting->config->service.settings.regions != 0)
+        text_list_extend(to, "--switch", "0", NULL);
+    json_each(word, setting->options)
+        text_list_extend(to, json_string_value(word), NULL);
+    json_each(word, setting->places)
+        text_list_extend(to, json_string_value(word), NULL);
+}
+
+void job_start(struct job *job, const struct job_plan *plan, uint32_t index, struct loop *loop,
+               const char *data)
+{
+    static const char *const variables[] = {CONFIG_VARIABLE_PREFIX "*", NULL}; /* options by now */
+    struct text_list words cleanup(text_list_deinit) = {0};
+    *job = (struct job){.plan = plan, .index = index, .loop = loop, .outputs = json_object()};
+    program_init(&job->program, loop, plan->echo, on_program_ended);
+    check(uv_timer_init(&loop->uv, &job->check_timer) == 0);
+    job->check_timer.data = job;
+    write_command(job, data, &words);
+    job->log = memfd_create("log", MFD_CLOEXEC);
+    if (job->log >= 0 && fcntl(job->log, F_SETFL, O_APPEND) == 0)
+        job->cluster = process_start(
+            loop, words.at, variables,
+            &(struct process_events){on_ready, on_exited, job, job->log, .line = on_line});
+    if (job->cluster == NULL)
+        fail(job, "the cluster did not start", strerror(errno));
+}
+
+void job_interrupt(struct job *job)
+{
+    bool again = job->interrupted;
+    job->interrupted = true;
+    if (again || job->stage == JOB_STARTING) {
+        if (again && job->cluster != NULL)
+            process_signal(job->cluster, SIGKILL);
+        stop(job);
+    } else if (job->stage == JOB_HEALING) {
+        cancel(&job->request);
+        finish(job);
+    } else {
+        program_kill(&job->program);
+    }
+}
+
+void job_close(struct job *job)
+{
+    check(job->stage == JOB_OVER);
+    json_t *owned[] = {job->progress, job->report, job->outputs, job->run.order};
+    for (size_t i = 0; i < array_len(owned); i++)
+        json_decref(owned[i]);
+    if (job->client != NULL)
+        client_free(job->client);
+    buf_deinit(&job->error);
+    text_list_deinit(&job->environment);
+    file_close(&job->log);
+    program_close(&job->program);
+    uv_close((uv_handle_t *)&job->check_timer, NULL);
+}

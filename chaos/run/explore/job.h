@@ -1,0 +1,72 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef RUN_EXPLORE_JOB_H
+#define RUN_EXPLORE_JOB_H
+
+/* A job starts a cluster, takes it through one search, and stops it. */
+
+#include "chaos/base/os/process.h"
+#include "chaos/base/text/text.h"
+#include "chaos/run/explore/command.h"
+#include "chaos/run/explore/program.h"
+#include "net/client.h"
+
+/* What all jobs have in common. */
+struct job_plan {
+    const struct explore_setting *setting;
+    char **program;
+    const char *check;        /* may be NULL */
+    json_t *search;           /* the body of POST /v1/explore, without the shard */
+    json_t *empty_report;     /* of a job that has made no run */
+    struct share_place shard; /* of all jobs together; count 0: the whole search */
+    uint32_t job_count;
+    FILE *echo; /* gets the program's output; may be NULL */
+};
+
+enum job_stage {
+    JOB_STARTING,
+    JOB_ASKING, /* a request is under way */
+    JOB_PROGRAM,
+    JOB_HEALING,
+    JOB_CHECK,
+    JOB_STOPPING,
+    JOB_OVER
+};
+
+struct job {
+    /* For the caller to read. */
+    enum job_stage stage;
+    json_t *progress; /* SearchProgress in openapi.yaml; NULL: none yet */
+    json_t *report;   /* the newest; NULL: none yet */
+    json_t *outputs;  /* as `struct files` wants them */
+    struct buf error; /* not empty: Tidemark itself has failed */
+    struct program program;
+
+    const struct job_plan *plan;
+    uint32_t index;
+    struct loop *loop;
+    struct process *cluster; /* NULL: it has ended */
+    int log;                 /* the cluster's standard error */
+    struct client *client;
+    struct text_list environment;
+    struct client_request *request, *wait; /* NULL: none is under way */
+    void (*then)(struct job *job, json_t *answer);
+    uv_timer_t check_timer;
+    uint64_t check_ms_max; /* 0: no check has ended yet */
+    bool interrupted;
+    struct job_run {
+        json_t *order; /* the answer of /v1/explore/next */
+        bool crashed, timed_out, failed;
+        uint64_t check_began_ms;
+    } run;
+};
+
+/* `data` is the cluster's directory, unless the user has named one. */
+void job_start(struct job *job, const struct job_plan *plan, uint32_t index, struct loop *loop,
+               const char *data);
+/* Ends the present run without a result, fetches the report, and stops. A second call stops the
+ * cluster at once. */
+void job_interrupt(struct job *job);
+/* The job is over. Its memory must last until loop_deinit. */
+void job_close(struct job *job);
+
+#endif

@@ -1,0 +1,14 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef RUN_EXPLORE_JOBS_H
+#define RUN_EXPLORE_JOBS_H
+
+/* Runs the jobs of a search side by side, until all have ended or a signal comes. */
+
+#include "chaos/run/explore/job.h"
+
+/* Returns the sum of the jobs' reports, and fills `outputs` as `struct files` wants them. If
+ * Tidemark has failed, `error` says how. The report is then NULL, unless a run has failed before.
+ */
+json_t *jobs_run(const struct job_plan *plan, json_t *outputs, struct buf *error);
+
+#endif

@@ -1,0 +1,15 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef RUN_EXPLORE_MESSAGE_H
+#define RUN_EXPLORE_MESSAGE_H
+
+/* Finds the message of a failed test in all that its program has printed. It has no I/O. */
+
+#include "conflict/base/bytes.h"
+
+/* Appends the output without colours, other escape sequences and NUL. A carriage return ends a
+ * line. */
+void message_plain(struct bytes output, struct buf *to);
+/* Appends a few lines of UTF-8, without a last newline. It may append nothing. */
+void message_pick(struct bytes output, struct buf *to);
+
+#endif

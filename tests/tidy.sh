@@ -30,8 +30,8 @@ files() { # files EXTENSION...: of the tree, not of what was built or installed 
         -type f \( "${names[@]:1}" \) -print | sed 's|^\./||' | sort
 }
 sources() { files c h | grep -v '^tests/'; }
-pure() { sources | grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(verdict/(check|history)|explore|aws/dax/core))/' |
-    grep -vE '^(region/process|chaos/explore/[a-z]+)/'; }
+pure() { sources | grep -v '^region/process/' |
+    grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(verdict/(check|history)|explore|aws/dax/core))/'; }
 
 # ---- the rules; each prints file:line and what to do instead
 
@@ -63,6 +63,12 @@ rule_arrows() { # an include may only go down
         }'
 }
 
+rule_folders() { # chaos/ has at most 16 folders, and no other one lies between the rooms of one
+    find chaos -mindepth 1 -maxdepth 1 -type d | awk 'END { if (NR > 16) print "chaos/ has " NR " folders" }'
+    awk -F / '$1 == "chaos" && $2 != last { if (seen[last = $2]++) print "chaos/" $2 " lies above and below another" }' \
+        tests/tidy/rooms.txt
+}
+
 rule_room_size() { # a folder holds at most 25 modules
     sources | sed -n 's|/[^/]*\.c$||p' | sort | uniq -c | awk '$1 > 25 { print $2 ": " $1 " modules; make a room" }'
 }
@@ -73,7 +79,7 @@ rule_third_party() { # a library is known only where the design puts it
         sources | grep -vE "^($rooms)" | xargs grep -nE "^#include <($pattern)" |
             sed "s#\$#  (belongs in ${rooms//|/, })#"
     done <<'TABLE'
-uv\.h net/|region/process/|chaos/(base/os|live|postgresql|workload|inject|run|cli)/|chaos/main
+uv\.h net/|region/process/|chaos/(base/os|workload|cluster|inject|control|run|cli)/|chaos/main
 nghttp2/ net/
 openssl/ net/|region/api/|region/process/|chaos/aws/kinesis/record_log
 http_parser\.h net/
@@ -82,7 +88,7 @@ libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
 xxhash\.h conflict/base/hash
-jansson region/(api|cloud|process)|chaos/(main|base|a[cw]|camp|j|live|scen|tables|work|inje|repo|run|sim/s|cli|expl)
+jansson region/(api|cloud|process)|chaos/(main|base|scen|tab|verdict/[jr]|expl|work|c[lo]|aws|inje|run|sim/s)
 yaml\.h chaos/base/text/document
 cyaml/ region/process/
 TABLE
@@ -279,7 +285,7 @@ for name in sys.argv[1:]:
         print(f"{name}:{error.lineno}: {error.msg}")'
 }
 
-rules=(arrows room_size third_party symbols upward globals function_length file_length line_length
+rules=(arrows folders room_size third_party symbols upward globals function_length file_length line_length
     banned_calls promises spdx typedefs machine tests_registered opening links scripts)
 
 # ---- the self-test: for each rule, a line that breaks it
@@ -287,6 +293,7 @@ rules=(arrows room_size third_party symbols upward globals function_length file_
 plant() { # plant RULE, in the scratch copy that is the working directory
     case $1 in
     arrows) echo '#include "region/op/op.h"' >>net/loop.h ;;
+    folders) echo 'chaos/scenario/late/ chaos/run/' >>tests/tidy/rooms.txt ;;
     room_size) mkdir net/full && touch net/full/{a..z}.c ;;
     third_party) echo '#include <uv.h>' >>region/op/op.h ;;
     symbols | globals)

@@ -6,7 +6,7 @@
 # each program keeps the functions that it calls. The other files get levels that compile faster.
 set(hot_files
     "^(conflict|replicator|witness|net|region)/"
-    "^chaos/(history|check|journal)/"
+    "^chaos/verdict/(history|check|journal)/"
     "^chaos/cluster/(door|proxy)/"
     "\\.pb-c\\.c$")
 set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
@@ -17,7 +17,7 @@ set(never_hot # settings of tables, membership, backups, files, CloudWatch's que
     "^region/process/(admin/admin|base/config|s3/)"
     "main\\.c$")
 # These get -Og, and other libraries -O1.
-set(mostly_waiting os live control run inject postgresql scenario tables access shares simulate cli)
+set(mostly_waiting os cluster control run inject postgresql scenario tables access shares simulate cli)
 list(JOIN hot_files "|" hot_files)
 list(JOIN never_hot "|" never_hot)
 

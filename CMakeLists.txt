@@ -73,13 +73,14 @@ if(TIDEMARK_PORTABLE)
 endif()
 
 # tm_library(name DIRS dir... LINKS target...): every .c file of the directories but main.c and those
-# named in EXCEPT.
+# named in EXCEPT. The property `library_of_DIR` tells the tests which library a folder is in.
 function(tm_library name)
   cmake_parse_arguments(ARG "" "" "DIRS;FILES;EXCEPT;PROTO;LINKS" ${ARGN})
   set(sources)
   foreach(dir ${ARG_DIRS})
     file(GLOB found CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${dir}/*.c)
     list(APPEND sources ${found})
+    set_property(GLOBAL PROPERTY library_of_${dir} ${name})
   endforeach()
   foreach(file ${ARG_FILES})
     file(GLOB found CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} ${file})

@@ -238,8 +238,10 @@ rule_machine() { # nothing names one machine, or where packages come from
 }
 
 rule_tests_registered() { # CMake finds tests by their names: others would never run
-    find tests/unit -mindepth 1 -maxdepth 1 2>/dev/null | grep -vE '^tests/unit/[a-z]+_[a-z0-9_]+_test\.c$' |
-        sed 's|$|: a unit test is <room>_<module>_test.c|'
+    find tests/unit -type f 2>/dev/null | while read -r test; do
+        [[ $test == *_test.c && -d ./$(dirname "${test#tests/unit/}") && $test == tests/unit/*/* ]] ||
+            echo "$test: a unit test is <folder of the code>/<module>_test.c"
+    done
     local target
     for target in tests/fuzz/fuzz_*.c; do
         target=${target##*/} target=${target%.c}

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """A gRPC client that is not ours (grpcio) against net/: unary calls, a bidirectional stream, large messages,
-errors with their texts, and a call cut short. tests/unit/net_link_test.c starts the server and this with its
+errors with their texts, and a call cut short. tests/unit/net/link_test.c starts the server and this with its
 port. Exits with 77 when grpcio is not installed."""
 
 import sys

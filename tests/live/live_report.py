@@ -17,7 +17,7 @@ from browser import ENTER, MISSING, TAB, Browser
 from cluster import main
 
 BUILD = os.environ.get("TIDEMARK_BUILD", "build")
-# Not the million operations of "huge": report_html_test holds them to their number of points.
+# Not the million operations of "huge": html_test holds them to their number of points.
 KINDS = ("pass", "lost", "illegal", "slow", "dud", "unknown", "empty", "hostile", "many", "program")
 WIDE = """return [...document.querySelectorAll('body *')].filter(e => !e.closest('.wide,pre,svg')
     && e.getBoundingClientRect().right > innerWidth + 1).map(e => e.outerHTML.slice(0, 200))"""

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """Reads the notes of a report: of figures.json, /v1/live-report, /v1/lost, or `report` and `rpo` with --json. Tests
-assert their codes and arguments. Only the golden files of report_golden_test hold the wording."""
+assert their codes and arguments. Only the golden files of golden_test hold the wording."""
 
 import json
 import pathlib

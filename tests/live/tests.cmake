@@ -16,7 +16,7 @@ endif()
 file(GLOB unlisted CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_LIST_DIR}
      ${CMAKE_CURRENT_LIST_DIR}/live_*.py ${CMAKE_CURRENT_LIST_DIR}/*_test.py)
 list(TRANSFORM unlisted REPLACE "\\.py$" "")
-list(REMOVE_ITEM unlisted grpc_client_test) # net_link_test runs it, with a server's port
+list(REMOVE_ITEM unlisted grpc_client_test) # link_test runs it, with a server's port
 list(REMOVE_ITEM unlisted live_broken live_broken_verdicts) # they need planted bugs: tests/sim/CMakeLists.txt
 
 # live_test(NAME SECONDS LABEL... [RUN PROGRAM ARGUMENT...] [WITH VARIABLE=VALUE...])

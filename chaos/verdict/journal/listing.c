@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each grade is that of an operation of history.c. journal_listing_test.c compares the two. */
+/* Each grade is that of an operation of history.c. listing_test.c compares the two. */
 
 #include "chaos/verdict/journal/listing.h"
 

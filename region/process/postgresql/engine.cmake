@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 # Adds the PostgreSQL engine to region_node, or its refusal. Nothing links libpq: see libpq.h.
+set_property(GLOBAL PROPERTY library_of_region/process/postgresql region_node)
 set(absent ${CMAKE_CURRENT_LIST_DIR}/absent.c)
 if(TIDEMARK_POSTGRESQL)
   find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql pgsql NO_CMAKE_FIND_ROOT_PATH)

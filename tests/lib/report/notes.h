@@ -2,7 +2,7 @@
 #ifndef TESTS_REPORT_NOTES_H
 #define TESTS_REPORT_NOTES_H
 
-/* Assertions on the codes and arguments of an outcome's notes. Only report_golden_test knows their
+/* Assertions on the codes and arguments of an outcome's notes. Only golden_test knows their
  * words.
  *
  *     assert_notes(outcome, "lost_items {'count':5,'table':'orders'} errors !no_retry");

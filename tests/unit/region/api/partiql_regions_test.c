@@ -255,7 +255,7 @@ static void faults_strike_requests_and_single_statements(void **state)
     expect_at(&f, US, "SELECT * FROM tbl", NO_ITEMS);
 }
 
-/* api_access_test.c shows that a policy refuses single statements. */
+/* access_test.c shows that a policy refuses single statements. */
 static void a_denied_statement_has_its_own_code(void **state)
 {
     (void)state;

@@ -366,7 +366,7 @@ static void storm_was_one(void **state)
         print_message("effect %u: %llu times\n", i, (unsigned long long)effects[i]);
         /* Two disks in a row, or a clock set back: see the simulator. */
         if (i == REPLICATOR_READ_FEED || i == REPLICATOR_APPLY_FEED)
-            continue; /* core_ledger_test has Regions with a ledger */
+            continue; /* ledger_test has Regions with a ledger */
         bool rare = i == REPLICATOR_PEER_AHEAD || i == REPLICATOR_ORPHANS_SHARED;
         assert_true(rare || effects[i] > SEEDS / 10);
     }

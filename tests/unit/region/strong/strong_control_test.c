@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A table becomes strong whole, by one Region's word, whoever crashes, cannot be reached or loses
- * its disk meanwhile; and it stays what it is. How it ends: core_strong_dissolve_test.c. */
+ * its disk meanwhile; and it stays what it is. How it ends: strong_dissolve_test.c. */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* gRPC calls over two sessions in memory: messages cut anywhere, both windows, every way for a call
- * to end. Real sockets, and a client that is not ours, are in net_link_test.c. */
+ * to end. Real sockets, and a client that is not ours, are in link_test.c. */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The capacity units of each operation, and how ConsumedCapacity shows them. What a write costs an
- * index is in api_index_capacity_test.c. */
+ * index is in index_capacity_test.c. */
 
 #include <setjmp.h>
 #include <stdarg.h>

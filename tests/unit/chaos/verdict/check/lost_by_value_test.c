@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* RPO on planted histories: what each class is, and what is none. Random worlds that know their own
- * losses are in check_ledgers_test.c. */
+ * losses are in ledgers_test.c. */
 
 #include "tests/lib/check/history_make.h"
 

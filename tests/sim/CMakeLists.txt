@@ -95,118 +95,44 @@ if(PYTHON3)
     DEPENDS tidemark sim_tool_planted USES_TERMINAL)
 endif()
 
-# Every planted bug is to be found within its budget: by random schedules, in so many seeds; or by schedules made
-# by hand (the test of the rules, which must then fail), where random ones would need too long. ./check deep runs
-# these; the target `mutations` runs them all and prints a table.
-set(bugs_eventual ttl-unseen skip-tie-break forget-tombstone ack-early reply-early drop-batch one-stamp loser-recorded
-    record-not-undone leave-early split-early forgotten-let-in ledger-late home-new-image image-fuzzy restore-skips
-    delay-consistent delay-keeps-void horizon-floats lease-skipped token-twice cut-in-open-shard cut-key-twice)
-set(bugs_moves late-mark-early drain-durable)
-set(bugs_transactions transaction-halves token-apart get-torn)
-set(bugs_indexes entry-kept entry-apart backfill-early backfill-page cursor-ahead)
-set(bugs_disks refill-from-first past-kept epoch-covers epoch-untold epoch-reused known-kept round-again
-    rewind-unseen floor-ignored)
-set(bugs_consensus read-own-term read-commit nonce-reused mark-early claim-unsynced leader-unsynced vote-not-persisted
-    no-prevote no-check-quorum no-relay cut-matching damage-as-torn new-disk-votes mark-kept snapshot-term
-    trim-committed trim-under-snapshot append-twice any-term unknown-as-failed fail-at-once evaluate-stale applied-apart
-    turn-ungated)
-set(bugs_strong persisted-early stable-early read-unstable evaluate-on-lane index-apart install-keeps
-    seal-ignored seal-ahead first-again batch-undone reply-early snapshot-no-records walk-beside-install lanes-stale
-    snapshot-no-begin history-unasked delay-consistent gap-untold lease-skipped)
-set(bugs_copies one-log-commits shortest-log-wins trim-unarchived front-behind rebuild-serves-early scrub-skips-page)
-set(bugs_rules read-no-round read-own-term read-commit read-old-term nonce-reused round-reused mark-early mark-kept
-    mark-old-term claim-unsynced leader-unsynced figure-8 vote-not-persisted cut-matching damage-as-torn old-life
-    turn-ungated)
-
-# Some bugs need many seeds: the search for them begins shortly before one that is known.
-set(first_restore-skips 121)
-set(first_one-stamp 44)
-set(first_lease-skipped 8)
-set(first_token-twice 293)
-set(first_get-torn 32)
-set(first_split-early 29)
-set(first_known-kept 2200)
-set(first_floor-ignored 250)
-set(first_round-again 220)
-set(first_seal-ignored 200)
-set(first_first-again 250)
-set(first_seal-ahead 775)
-set(first_walk-beside-install 4742)
-set(first_drain-durable 241)
-set(first_horizon-floats 50)
-set(first_cut-in-open-shard 430)
-set(first_cut-key-twice 115)
-set(first_gap-untold 1660)
-foreach(bug ${bugs_eventual} ${bugs_transactions} ${bugs_indexes} ${bugs_disks} ${bugs_moves})
-  set(first 1)
-  if(bug IN_LIST bugs_disks OR bug IN_LIST bugs_moves)
-    set(first 170) # disks are lost in two seeds of seven; from here on several bugs are found soon
+# Each row of planted.txt is a test of ./check deep, but those for real processes.
+file(GLOB fixtures ../lib/*.c ../lib/core/*.c ../lib/witness/one_member.c)
+add_library(planted_fixtures STATIC ${fixtures})
+target_link_libraries(planted_fixtures PUBLIC planted ${CMOCKA})
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS planted.txt)
+file(STRINGS planted.txt rows REGEX "^[a-z]")
+file(READ ${CMAKE_SOURCE_DIR}/conflict/base/plant.h unsought)
+string(REGEX MATCHALL "\"[a-z0-9-]+\"\\)" unsought "${unsought}")
+set(seeking_programs sim_planted sim_consensus_planted sim_strong_planted sim_copies_planted)
+set(live_bugs)
+foreach(row ${rows})
+  string(REGEX MATCH "^([^ ]+) +([^ ]+) +([^ ]+) *(.*)" row "${row}")
+  set(seeker ${CMAKE_MATCH_1})
+  set(bug ${CMAKE_MATCH_2})
+  set(first ${CMAKE_MATCH_3})
+  set(catcher "${CMAKE_MATCH_4}")
+  set(test planted/${seeker}/${bug})
+  list(REMOVE_ITEM unsought "\"${bug}\")")
+  if(seeker STREQUAL live)
+    list(APPEND live_bugs ${bug})
+  elseif(seeker IN_LIST worlds)
+    string(REPLACE _eventual "" program sim_${seeker}_planted)
+    add_sim_test(${test} planted ${program} --first ${first} --seeds 5000 --plant ${bug})
+    set_tests_properties(${test} PROPERTIES PASS_REGULAR_EXPRESSION "seed [0-9]+: ${catcher}\n")
+  else()
+    string(REPLACE / . program planted/${seeker})
+    if(NOT TARGET ${program})
+      add_executable(${program} ../unit/${seeker}_test.c)
+      target_link_libraries(${program} planted_fixtures)
+      list(APPEND seeking_programs ${program})
+    endif()
+    add_sim_test(${test} planted ${program} ${bug})
+    set_tests_properties(${test} PROPERTIES PASS_REGULAR_EXPRESSION "FAILED  \\] ${catcher}\n"
+                         FAIL_REGULAR_EXPRESSION "failed with exception;check failed")
   endif()
-  if(first_${bug})
-    set(first ${first_${bug}})
-  endif()
-  add_sim_test(sim_planted_${bug} planted sim_planted --first ${first} --seeds 2000 --plant ${bug})
 endforeach()
-foreach(bug ${bugs_consensus})
-  add_sim_test(sim_consensus_planted_${bug} planted sim_consensus_planted --seeds 5000 --plant ${bug})
-endforeach()
-foreach(bug ${bugs_copies})
-  add_sim_test(sim_copies_planted_${bug} planted sim_copies_planted --seeds 2000 --plant ${bug})
-endforeach()
-foreach(bug ${bugs_strong})
-  set(first 1)
-  if(first_${bug})
-    set(first ${first_${bug}})
-  endif()
-  add_sim_test(sim_strong_planted_${bug} planted sim_strong_planted --first ${first} --seeds 5000 --plant ${bug})
-endforeach()
-add_executable(witness_rules_planted ../unit/witness/rules_test.c ../lib/witness/one_member.c)
-target_link_libraries(witness_rules_planted planted ${CMOCKA})
-foreach(bug ${bugs_rules})
-  add_sim_test(witness_rules_planted_${bug} planted witness_rules_planted ${bug})
-  set_tests_properties(witness_rules_planted_${bug} PROPERTIES WILL_FAIL TRUE)
-endforeach()
-
-# Bugs that seeds do not come by are caught by unit tests of the core, with schedules made by hand.
-file(GLOB core_fixture ../lib/*.c ../lib/core/*.c)
-add_library(planted_fixture STATIC ${core_fixture})
-target_link_libraries(planted_fixture PUBLIC planted ${CMOCKA})
-add_custom_target(planted_tests)
-macro(caught_by_hand path) # and the bugs
-  get_filename_component(test ${path} NAME)
-  add_executable(${test}_planted ../unit/${path}_test.c)
-  target_link_libraries(${test}_planted planted_fixture)
-  add_dependencies(planted_tests ${test}_planted)
-  foreach(bug ${ARGN})
-    add_sim_test(${test}_planted_${bug} planted ${test}_planted ${bug})
-    set_tests_properties(${test}_planted_${bug} PROPERTIES WILL_FAIL TRUE)
-    list(APPEND by_hand "rules 0 $<TARGET_FILE:${test}_planted> ${bug}")
-  endforeach()
-endmacro()
-caught_by_hand(region/core/format format-late)
-caught_by_hand(region/core/disk_loss orphans-kept source-lost deleted-returns)
-caught_by_hand(region/strong/strong_snapshot install-at-once)
-caught_by_hand(region/strong/strong_log cut-drops-row cut-keeps-row)
-
-set(bugs_verdicts door-repeats row-dropped untold-promised tail-stale number-claimed tables-by-name deletion-hides)
-
-if(PYTHON3)
-  add_custom_target(mutations
-    COMMAND ${PYTHON3} ${CMAKE_CURRENT_SOURCE_DIR}/mutations.py
-            --plants ${CMAKE_SOURCE_DIR}/conflict/base/plant.h
-            "eventual 2000 $<TARGET_FILE:sim_planted> ${bugs_eventual} ${bugs_moves}"
-            "transactions 2000 $<TARGET_FILE:sim_planted> ${bugs_transactions}"
-            "indexes 2000 $<TARGET_FILE:sim_planted> ${bugs_indexes}"
-            "disks 170+2000 $<TARGET_FILE:sim_planted> ${bugs_disks}"
-            ${by_hand}
-            "live 0 ${CMAKE_BINARY_DIR}/planted ${bugs_verdicts}"
-            "consensus 5000 $<TARGET_FILE:sim_consensus_planted> ${bugs_consensus}"
-            "copies 2000 $<TARGET_FILE:sim_copies_planted> ${bugs_copies}"
-            "strong 5000 $<TARGET_FILE:sim_strong_planted> ${bugs_strong}"
-            "rules 0 $<TARGET_FILE:witness_rules_planted> ${bugs_rules}"
-    DEPENDS sim_planted sim_consensus_planted sim_strong_planted sim_copies_planted witness_rules_planted planted_tests
-            planted_programs
-    WORKING_DIRECTORY ${CMAKE_SOURCE_DIR} VERBATIM USES_TERMINAL)
+if(unsought)
+  message(FATAL_ERROR "tests/sim/planted.txt has no row for these bugs of plant.h: ${unsought}")
 endif()
 
 # The programs with the bugs, in a directory of their own, where they find each other: `--plant BUG` goes from
@@ -239,6 +165,9 @@ if(PYTHON3)
   add_custom_target(broken COMMAND ${on_planted}/live_broken.py --all USES_TERMINAL)
   add_dependencies(broken planted_programs)
   add_dependencies(planted_programs opinion_main)
+  list(TRANSFORM live_bugs PREPEND "COMMAND;${on_planted}/live_broken_verdicts.py;--bug;")
+  add_custom_target(mutations COMMAND ${CMAKE_CTEST_COMMAND} -L planted --output-on-failure ${live_bugs} USES_TERMINAL)
+  add_dependencies(mutations planted_programs ${seeking_programs})
   add_sim_test(live_broken_verdicts timed ${on_planted}/live_broken_verdicts.py)
   add_sim_test(live_broken timed ${on_planted}/live_broken.py)
   set_tests_properties(live_broken_verdicts live_broken PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)

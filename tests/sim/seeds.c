@@ -5,12 +5,10 @@
 
 #include <getopt.h>
 #include <inttypes.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "chaos/sim/world.h"
 #include "conflict/base/plant.h"
@@ -97,23 +95,6 @@ static void plant(const char *name)
     exit(2);
 }
 
-/* A core's own assertion may be what catches a planted bug. */
-static char last_words[128];
-static size_t last_words_len;
-
-static void note_running(uint64_t seeds)
-{
-    last_words_len =
-        (size_t)snprintf(last_words, sizeof(last_words),
-                         "planted: caught after %" PRIu64 " seeds, by a check\n", seeds);
-}
-
-static void aborted(int signal)
-{
-    (void)signal;
-    _exit(write(1, last_words, last_words_len) == (ssize_t)last_words_len ? 0 : 1);
-}
-
 /* True when the seed ran clean. */
 static bool run_seed(const struct options *options, uint64_t seed, struct tally *tally)
 {
@@ -144,7 +125,7 @@ static bool run_seed(const struct options *options, uint64_t seed, struct tally 
 
 static void run_one(const struct options *options, uint64_t seed, struct tally *tally)
 {
-    note_running(++tally->ran);
+    tally->ran++;
     tally->failed += !run_seed(options, seed, tally);
 }
 
@@ -178,10 +159,8 @@ int seeds_main(int argc, char **argv, const char *program, const char *mode)
     setvbuf(stdout, NULL, _IOLBF, 0);
     struct options options = parse(argc, argv, program);
     options.world = sim_world_find(mode);
-    if (options.plant) {
+    if (options.plant)
         plant(options.plant);
-        signal(SIGABRT, aborted);
-    }
     struct tally tally = {0};
     double begin = seconds_now();
     if (options.file)

@@ -10,7 +10,7 @@
  *
  * --file runs the seeds that a file names, one a line, with what each once found behind it. --once
  * leaves out the second run. With --plant (in a build that has the bugs) the run must find a
- * violation, or be stopped by a core's own check, and prints after how many seeds. */
+ * violation, and prints after how many seeds. */
 
 /* The program's exit status. */
 int seeds_main(int argc, char **argv, const char *program, const char *mode);

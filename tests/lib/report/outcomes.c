@@ -646,7 +646,7 @@ void outcomes_make(enum outcomes_kind kind, struct sample_run *run)
     }
     outcome_init(&run->outcome, &run->scenario);
     run->outcome.scenario_text = bytes_copy_text(&run->outcome.arena, buf_view(&yaml));
-    run->outcome.scenario_file = "chaos/scenario/shipped/made.yaml";
+    run->outcome.scenario_file = "chaos/scenarios/made.yaml";
     buf_deinit(&yaml);
     tell(kind, &run->outcome);
     struct model model = {.plan = &plan,

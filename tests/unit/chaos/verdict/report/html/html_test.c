@@ -100,7 +100,7 @@ static void pages_say_what_it_is_about(void **state)
     } cases[] = {
         {OUTCOMES_PASS,
          {"✓ Pass", "process.kill</td>", "12 connections reset", "▲<title>leader leads 4 of 4",
-          "class=\"leads\"", "tidemark chaos run scenarios/made.yaml --seed 2"}},
+          "class=\"leads\"", "tidemark chaos run chaos/scenarios/made.yaml --seed 2"}},
         {OUTCOMES_LOST,
          {"✗ Wrong", ">By value<", ">Age at the loss<", "F1 partition", "data-name=\"lag\"",
           "data-name=\"clock\"", "Staleness curve",

@@ -148,17 +148,17 @@ file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/rooms.txt "${room_lines}\n")
 
 # Programs that live tests run.
 function(add_live_helper name) # and its libraries
-  add_executable(${name} live/${name}.c)
+  add_executable(${name} live/programs/${name}.c)
   target_link_libraries(${name} ${ARGN})
   add_dependencies(check_programs ${name})
 endfunction()
-add_live_helper(report_pages_main testlib report ${CMOCKA}) # reports of made-up runs, for live_report.py
+add_live_helper(report_pages_main testlib report ${CMOCKA}) # reports of made-up runs, for verdicts/report_files_test.py
 add_live_helper(linear_main check) # judges the histories of strong tables
-add_live_helper(opinion_main workload) # the built-in workloads as clients of a front door, for live_opinions.py
-add_live_helper(played_main simulate) # the answers of a simulated scenario, for live_overlap.py
+add_live_helper(opinion_main workload) # the built-in workloads as clients of a front door, for verdicts/two_judges_test.py
+add_live_helper(played_main simulate) # the answers of a simulated scenario, for faults/overlap_test.py
 add_live_helper(store_twin_main region_node) # the PostgreSQL engine beside the store in memory
 
-# A Region as it is built without PostgreSQL, for live_store_engine.py. The linker takes absent.c's functions, and
+# A Region as it is built without PostgreSQL, for replication/store_engine_test.py. The linker takes absent.c's functions, and
 # leaves the engine in the archive.
 add_executable(store_absent_main ../region/main.c ../region/process/postgresql/absent.c)
 target_link_libraries(store_absent_main region_node)

@@ -65,7 +65,7 @@ rule_arrows() { # an include may only go down
 
 rule_folders() { # chaos/ has at most 16 folders, and no other one lies between the rooms of one
     find chaos -mindepth 1 -maxdepth 1 -type d | awk 'END { if (NR > 16) print "chaos/ has " NR " folders" }'
-    awk -F / '$1 == "chaos" && $2 != last { if (seen[last = $2]++) print "chaos/" $2 " lies above and below another" }' \
+    awk -F / '$1 == "chaos" && $2 != last && seen[last = $2]++ { print "chaos/" $2 " lies around another" }' \
         tests/tidy/rooms.txt
 }
 
@@ -248,8 +248,9 @@ rule_tests_registered() { # CMake finds tests by their names: others would never
         [[ -n $(ls -A "tests/fuzz/corpus/$target" 2>/dev/null) || $target == 'fuzz_*' ]] ||
             echo "tests/fuzz/$target.c: has no corpus in tests/fuzz/corpus/$target"
     done
-    grep -lE '^ +def test_' tests/live/*.py 2>/dev/null |
-        grep -vE '/(live_[a-z0-9_]+|[a-z0-9_]+_test)\.py$' | sed 's|$|: a live test is live_*.py or *_test.py|'
+    grep -lE '^ +def test_' tests/live/*.py tests/live/*/*.py 2>/dev/null |
+        grep -vE '^tests/live/[a-z]+/[a-z0-9_]+_test\.py$|/grpc_client\.py$' |
+        sed 's|$|: a live test is <subject>/*_test.py|'
 }
 
 rule_opening() { # a file, or its header, opens with the idea

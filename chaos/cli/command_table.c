@@ -572,8 +572,8 @@ const struct command command_table[] = {
     {"merge DIR", "give one verdict on runs made with --shard",
      "Gives one verdict on a campaign: the shards that `chaos run --shard` or `sim --shard` has "
      "written, at any depth below DIR.\v"
-     "It prints the distributions of RPO, failover and `rto`, and each failure with the command that "
-     "repeats it. It writes report.html, junit.xml and, for a program's runs, lost.ndjson.\n\n"
+     "It prints the distributions of RPO, failover and `rto`, and each failure with the command "
+     "that repeats it. It writes report.html, junit.xml and, for a program's runs, lost.ndjson.\n\n"
      "It also merges the shards of `tidemark explore`, with that command's reports and exit codes."
      "\n\n"
      "Exit code: 0 pass, 1 wrong data, 3 unknown, 4 too slow; 2 if a run had an error, or "

@@ -10,7 +10,7 @@
 #   page     the schema of an answer in HTML
 #   errors   the cause of each status with which only this route refuses
 #
-# Objects are open, because a later release may add members. tests/live/live_openapi_answers.py closes them, and
+# Objects are open, because a later release may add members. tests/live/harness/openapi_answers_test.py closes them, and
 # validates the answers of a real cluster.
 
 openapi: 3.1.0

@@ -71,8 +71,8 @@ import store
 import tables
 from load import (SERVER_CORE, WORK, DiskCluster, Load, Verdict, fill, filled_region, h2load, lags, leader, nginx,
                   pinned, processor_seconds, replicated, run, show, wait_replicated, wrk, wrk_command, wrk_load)
-from cluster import BUILD, EUROPE, REGIONS, USA, Client, Cluster, children_of, free_ports, wait_until
-import postgresql
+from lib import postgresql
+from lib.cluster import BUILD, EUROPE, REGIONS, USA, Client, Cluster, children_of, free_ports, wait_until
 
 DYNALITE_VERSION = "4.0.0"
 RUNS, STORE_TURNS, TURNS, SECONDS = 3, 5, 9, 5

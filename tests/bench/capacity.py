@@ -6,7 +6,7 @@ import tempfile
 import time
 
 from load import WORK, Verdict, show
-from cluster import USA, ApiError, Cluster, item
+from lib.cluster import USA, ApiError, Cluster, item
 
 UNITS, ITEM_UNITS = 1000, 4
 

@@ -9,7 +9,7 @@ import statistics
 import time
 
 from load import DiskCluster, Verdict, processor_seconds, show
-from cluster import JAPAN, REGIONS, USA, wait_until
+from lib.cluster import JAPAN, REGIONS, USA, wait_until
 
 CUT_S, WRITES_A_SECOND, BATCH = 30, 10_000, 25
 SIDES = (USA, JAPAN)

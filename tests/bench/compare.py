@@ -11,7 +11,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 from load import PinnedCluster, Verdict, fill, filled_region, lags, processor_seconds, show, wrk
-from cluster import REGIONS, USA, ApiError, Client, wait_until
+from lib.cluster import REGIONS, USA, ApiError, Client, wait_until
 
 
 class Refused(Exception):

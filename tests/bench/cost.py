@@ -20,7 +20,7 @@ from typing import NamedTuple
 
 from load import (CONNECTIONS, LOAD_CORE, Load, PinnedCluster, Verdict, filled_region, leader, nginx, pinned,
                   processor_seconds, replicated, show, wait_replicated, wrk_command, wrk_load)
-from cluster import BUILD, REGIONS, USA, Cluster
+from lib.cluster import BUILD, REGIONS, USA, Cluster
 
 SECONDS = 3
 SLICE_SECONDS = 0.05

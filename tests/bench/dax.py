@@ -10,8 +10,8 @@ import statistics
 import tempfile
 
 from load import WORK, Verdict, processor_seconds, show
-from cluster import DEADLINE, USA, Cluster, authorization, item
-import dax_wire
+from lib import dax_wire
+from lib.cluster import DEADLINE, USA, Cluster, authorization, item
 
 CONNECTIONS, KEYS, ROUNDS, TURNS = 16, 1024, 250, 9
 PAD = "x" * 180

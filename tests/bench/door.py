@@ -11,7 +11,7 @@ import tempfile
 import uuid
 
 from load import WORK, Verdict, run, show
-from cluster import USA, Client, Cluster, item, wait_until
+from lib.cluster import USA, Client, Cluster, item, wait_until
 
 REQUESTS = 3000
 CALLGRIND = ("valgrind", "--quiet", "--tool=callgrind")

@@ -10,7 +10,7 @@ import statistics
 import time
 
 from load import LOAD_CORE, PinnedCluster, Verdict, pinned, processor_seconds, run, show, wrk_command, wrk_load
-from cluster import EUROPE, USA, Client, wait_until
+from lib.cluster import EUROPE, USA, Client, wait_until
 
 FIRST, LAST = 1_000_000, 10_000_000  # items
 PARTITION, BATCH, LOADERS = 20, 25, 4

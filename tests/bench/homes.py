@@ -9,7 +9,7 @@ import signal
 import tempfile
 
 from load import WORK, Verdict, show
-from cluster import TIDEMARK, USA, Cluster
+from lib.cluster import TIDEMARK, USA, Cluster
 from door import CALLGRIND, count_instructions, send
 
 RULES = 10000

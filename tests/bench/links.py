@@ -15,7 +15,7 @@ import time
 
 from cost import Stream, loads, started
 from load import LOAD_CORE, SERVER_CORE, Verdict, replicated, run, show
-from cluster import DEADLINE, Client, Cluster, children_of
+from lib.cluster import DEADLINE, Client, Cluster, children_of
 
 DELAY_MS, PROBES_AT_ONCE = 50, 32
 SEND_NS_MAX = 500_000  # a probe whose sender was interrupted has no exact start

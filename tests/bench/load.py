@@ -16,8 +16,8 @@ from typing import Any, NamedTuple
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "live"))
-from cluster import (REGIONS, ROOT, USA, Client, Cluster, authorization, children_of, free_ports, item,  # noqa: E402
-                     wait_until)
+from lib.cluster import (REGIONS, ROOT, USA, Client, Cluster, authorization, children_of, free_ports,  # noqa: E402
+                         item, wait_until)
 
 WORK = os.path.join(ROOT, "build", "bench")
 KEYS, CONNECTIONS = 10_000, 32

@@ -17,7 +17,7 @@ from typing import NamedTuple
 from urllib.parse import urlsplit
 
 from load import HERE, WORK, Verdict, show
-from cluster import REGIONS, TIDEMARK, USA, Client, authorization, wait_until
+from lib.cluster import REGIONS, TIDEMARK, USA, Client, authorization, wait_until
 
 MIB = 1 << 20
 # A stage ends when the run prints a line, or has written a file.

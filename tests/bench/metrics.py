@@ -6,7 +6,7 @@ import tempfile
 
 from door import CALLGRIND, count_instructions
 from load import WORK, Verdict, show
-from cluster import BUILD, USA, Client, free_ports
+from lib.cluster import BUILD, USA, Client, free_ports
 
 
 def measure(bytes_max: int, insights: bool) -> dict[str, float]:

@@ -4,8 +4,8 @@
 import time
 
 from load import Verdict, show
-from cluster import EUROPE, USA
-from stacks import Stacks
+from lib.cluster import EUROPE, USA
+from lib.stacks import Stacks
 
 KILLS = 8  # at moments that are spread over the interval of the checks
 

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable
 
 from load import DiskCluster, Verdict, show
-from cluster import REGIONS, USA
+from lib.cluster import REGIONS, USA
 
 FIRST, SECOND = "eu-central-1", "sa-east-1"
 IDLE_SECONDS = 1

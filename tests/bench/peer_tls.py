@@ -9,7 +9,7 @@ import statistics
 from collections.abc import Iterator
 
 from load import PinnedCluster, Verdict, fill, lags, processor_seconds, show, wrk
-from cluster import REGIONS, USA, wait_until
+from lib.cluster import REGIONS, USA, wait_until
 
 LOW_RATE = 1000
 TARGET = 1.3

@@ -15,7 +15,7 @@ from collections.abc import Callable, Iterator
 from typing import Any
 
 from load import WORK, Verdict, run, show
-from cluster import EUROPE, REGIONS, TIDEMARK, USA, Client, item, wait_until
+from lib.cluster import EUROPE, REGIONS, TIDEMARK, USA, Client, item, wait_until
 
 ROUNDS, TARGET_MS = 21, 100
 

@@ -14,11 +14,11 @@ import time
 from pathlib import Path
 
 from load import HERE, WORK, Verdict, show
-from cluster import BUILD, ROOT, TIDEMARK, USA, Cluster
+from lib.cluster import BUILD, ROOT, TIDEMARK, USA, Cluster
 from door import CALLGRIND, count_instructions, send
 from reset import up
 
-TABLES = f"{ROOT}/tests/live/explore/tables.yaml"
+TABLES = f"{ROOT}/tests/live/programs/explore/tables.yaml"
 PROGRAM = [sys.executable, "-S", f"{HERE}/searched/program.py"]
 PYTEST = [sys.executable, "-B", "-m", "pytest", f"{HERE}/searched/with_pytest.py"]
 TARGETS_MS = {"requests": 60, "region-outage": 300, "region-loss": 300}

@@ -12,7 +12,7 @@ import time
 from pathlib import Path
 
 from load import WORK, DiskCluster, Verdict, show
-from cluster import BUILD, REGIONS
+from lib.cluster import BUILD, REGIONS
 from search import instructions
 
 STARTS = 9  # for each reading of memory

@@ -14,9 +14,9 @@ from collections.abc import Iterator
 from typing import NamedTuple
 
 from load import Verdict, fill, processor_seconds, run, show, wrk_command, wrk_load
-from cluster import BUILD, EUROPE, USA, wait_until
-from postgresql import Servers
-from supervised import Region
+from lib.cluster import BUILD, EUROPE, USA, wait_until
+from lib.postgresql import Servers
+from lib.supervised import Region
 
 DISK = "/var/tmp"  # /tmp may be in memory, and the server's user may not reach the tree
 SETTINGS = {"fsync": "on", "shared_buffers": "128MB", "wal_keep_size": "0"}

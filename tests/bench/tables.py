@@ -11,8 +11,8 @@ import tempfile
 from typing import Any
 
 from load import WORK, Verdict, processor_seconds, run, show
-from cluster import REGIONS, TIDEMARK
-from processes import children_of
+from lib.cluster import REGIONS, TIDEMARK
+from lib.processes import children_of
 from reset import up
 
 FEW, MANY, RATIO_MAX = 250, 2500, 15

@@ -16,7 +16,7 @@ from typing import Any
 from compare import create_table
 from door import SDK_HEADERS
 from load import WORK, DiskCluster, fill, run, wrk_command, wrk_load
-from cluster import EUROPE, REGIONS, USA, ApiError, Client, Cluster, item
+from lib.cluster import EUROPE, REGIONS, USA, ApiError, Client, Cluster, item
 
 SECONDS, ROUNDS = 1, 400
 WORDS = ("order", "shipped", "Zürich", "東京", 'a "quoted" word', "two\nlines", "x" * 40, "2026-01-01T00:00:00Z")

@@ -16,9 +16,9 @@ from pathlib import Path
 import yaml
 
 import dockerfile
-from cluster import BUILD, DEADLINE, EUROPE, ROOT, TIDEMARK, USA, item, main, wait_until
-from live_install import Installed
-from processes import children_of
+from harness.install_test import Installed
+from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, TIDEMARK, USA, item, main, wait_until
+from lib.processes import children_of
 from roots import Root, bootstrap, run
 
 CACHE = Path(BUILD, "roots").absolute()

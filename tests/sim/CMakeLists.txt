@@ -161,15 +161,19 @@ add_custom_target(planted_programs ALL
 # Each bug that a user could feel is failed by a shipped scenario on real processes: all of them in the target
 # `broken`, two in ./check deep.
 if(PYTHON3)
-  set(on_planted ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${planted_bin} ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/live)
-  add_custom_target(broken COMMAND ${on_planted}/live_broken.py --all USES_TERMINAL)
+  set(on_planted ${CMAKE_COMMAND} -E env TIDEMARK_BUILD=${planted_bin} PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/live
+      ${PYTHON3} -B ${CMAKE_SOURCE_DIR}/tests/live)
+  add_custom_target(broken COMMAND ${on_planted}/faults/planted_bugs_test.py --all USES_TERMINAL)
   add_dependencies(broken planted_programs)
   add_dependencies(planted_programs opinion_main)
-  list(TRANSFORM live_bugs PREPEND "COMMAND;${on_planted}/live_broken_verdicts.py;--bug;")
+  list(TRANSFORM live_bugs PREPEND "COMMAND;${on_planted}/verdicts/planted_bugs_test.py;--bug;")
   add_custom_target(mutations COMMAND ${CMAKE_CTEST_COMMAND} -L planted --output-on-failure ${live_bugs} USES_TERMINAL)
   add_dependencies(mutations planted_programs ${seeking_programs})
-  add_sim_test(live_broken_verdicts timed ${on_planted}/live_broken_verdicts.py)
-  add_sim_test(live_broken timed ${on_planted}/live_broken.py)
-  set_tests_properties(live_broken_verdicts live_broken PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
-  set_tests_properties(live_broken PROPERTIES PROCESSORS 2)
+  foreach(subject verdicts faults)
+    set(test live/${subject}/planted_bugs)
+    add_sim_test(${test} timed ${CMAKE_COMMAND} -E env TIDEMARK_TEST_NAME=${test}
+                 ${on_planted}/${subject}/planted_bugs_test.py)
+    set_tests_properties(${test} PROPERTIES TIMEOUT 600 SKIP_RETURN_CODE 77)
+  endforeach()
+  set_tests_properties(live/faults/planted_bugs PROPERTIES PROCESSORS 2)
 endif()

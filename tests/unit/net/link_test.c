@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* gRPC on real sockets: our link against our server, what happens when either goes, and a client
- * that is not ours (tests/live/grpc_client_test.py). */
+ * that is not ours (tests/live/programs/grpc_client.py). */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -277,8 +277,8 @@ static void test_a_foreign_client(void **state)
     (void)state;
     struct fixture f;
     start(&f);
-    char *arguments[] = {"python3", "tests/live/grpc_client_test.py", strchr(f.address, ':') + 1,
-                         NULL};
+    char *arguments[] = {"python3", "tests/live/programs/grpc_client.py",
+                         strchr(f.address, ':') + 1, NULL};
     uv_stdio_container_t inherited[3] = {
         {.flags = UV_IGNORE},
         {.flags = UV_INHERIT_FD, .data.fd = 1},

@@ -145,7 +145,7 @@ static void a_write_introduces_its_mistake_and_a_read_does_not(void **state)
     RUN(*state, calls);
 }
 
-/* live_model.py compares each reason with the manual. */
+/* dynamodb/sdk_models_test.py compares each reason with the manual. */
 static void what_is_not_served_is_named(void **state)
 {
     static const struct call calls[] = {

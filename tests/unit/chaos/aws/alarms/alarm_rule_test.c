@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The state of an alarm. live_alarms.py has the rows of AWS's own tables. */
+/* The state of an alarm. aws/alarms_test.py has the rows of AWS's own tables. */
 
 #include "chaos/aws/alarms/alarm_rule.h"
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Shares as bytes in memory: which seeds each has, what a cut or a change of its file does, what
- * they add up to, and that their texts stay texts. tests/live/live_campaigns.py has real files. */
+ * they add up to, and that their texts stay texts. tests/live/faults/campaigns_test.py has real
+ * files. */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The reader of large texts, on small ones: it must take what the usual reader takes, come to the
- * same item, and refuse the rest. tests/live/live_limits.py sends the large ones. */
+ * same item, and refuse the rest. tests/live/dynamodb/limits_test.py sends the large ones. */
 
 #include <setjmp.h>
 #include <stdarg.h>

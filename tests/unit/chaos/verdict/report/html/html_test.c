@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The page is well-formed, fetches nothing, runs nothing but its own script, keeps to its size, and
- * says what each kind of run is about. How it looks, tests/live/live_report.py sees. */
+ * says what each kind of run is about. How it looks, tests/live/verdicts/report_files_test.py sees.
+ */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,0 +1,469 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""DAX with AWS's three clients for JavaScript. An operation through DAX must give
+what the Region gives for a twin of the table."""
+
+import json
+import os
+import select
+import shutil
+import subprocess
+import tempfile
+import unittest
+from decimal import Decimal
+from pathlib import Path
+
+import boto3
+from botocore.auth import SigV4Auth
+from botocore.awsrequest import AWSRequest
+from botocore.credentials import Credentials
+from botocore.exceptions import ClientError
+
+from lib import notes
+from lib.cluster import (DEADLINE, EUROPE, PROGRAMS, REGIONS, TIDEMARK, USA, ApiError, ClusterTest, item, main,
+                         wait_until)
+from lib.dax_wire import NO_ITEM, ask, connect, get_item
+
+HERE = Path(PROGRAMS, "js")
+OPTIONS = ("--dax", f"{USA}=0", "--dax", f"{EUROPE}=0")
+KEY = {"accessKeyId": "ADMIN", "secretAccessKey": "secret"}
+NUMBERS = ["0", "-1", "100", "0.1", "-1234.5", "9007199254740993", "-" + "9" * 38, "1e100", "-1e-100", "1.50"]
+VALUES = {"s": {"S": "tée\0"}, "b": {"B": "AP8="}, "yes": {"BOOL": True}, "nil": {"NULL": True}, "ns": {"NS": NUMBERS},
+          "ss": {"SS": ["a", "b"]}, "bs": {"BS": ["AA==", "AQ=="]}, "l": {"L": [{"N": text} for text in NUMBERS]},
+          "m": {"M": {"a": {"L": [{"S": ""}, {"M": {"x": {"BOOL": False}}}]}, "e": {"M": {}}}}, "v": {"N": "7"}}
+needs_clients = unittest.skipUnless(shutil.which("node") and (HERE / "node_modules/amazon-dax-client").is_dir(),
+                                    "the DAX clients are not installed (npm ci in tests/live/programs/js)")
+
+
+def clusters(cluster):
+    return {(each["region"], each["name"]): each for each in cluster.command("dax", "--json")["clusters"]}
+
+
+def aws(cluster, service, key="ADMIN"):
+    return boto3.client(service, USA, endpoint_url=cluster.endpoint(), aws_access_key_id=key,
+                        aws_secret_access_key="secret")
+
+
+class Clients:
+    def __init__(self, case, **variables):
+        self.node = case.enterClassContext(subprocess.Popen(
+            ["node", "--no-warnings", HERE / "dax.mjs"], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+            env={**os.environ, "AWS_EC2_METADATA_DISABLED": "true", **variables}))
+        case.addClassCleanup(self.node.kill)
+        self.urls = {region: each["url"] for (region, _), each in clusters(case.cluster).items()}
+
+    def of(self, region=USA, kind="v3", key=KEY, **more):
+        def call(operation, **members):
+            client = {"kind": kind, "region": region, "url": self.urls[region], "key": key, **more}
+            method = operation[0].lower() + operation[1:]
+            print(json.dumps(dict(client=client, method=method, members=members)), file=self.node.stdin, flush=True)
+            assert select.select([self.node.stdout], [], [], 4 * DEADLINE)[0], f"{operation} got no answer"
+            answer = json.loads(self.node.stdout.readline())
+            if "__type" in answer:
+                raise ApiError(400, answer, {})
+            return answer
+        return call
+
+
+def canonical(tree, name=""):
+    """Without what only the clients spell differently."""
+    if isinstance(tree, dict):
+        return {"T" if key.startswith("twin") else key: canonical(value, key) for key, value in tree.items()
+                if key not in ("TableName", "$metadata") and (key in "LM" or value not in (None, {}, []))}
+    if isinstance(tree, list):
+        values = [canonical(value, name[0]) for value in tree]
+        return sorted(values) if name in ("SS", "NS", "BS") else values
+    return Decimal(tree) if name == "N" else tree
+
+
+def outcome(call, operation, members):
+    try:
+        return canonical(call(operation, **members))
+    except ApiError as error:
+        return error.type, canonical(error.body.get("CancellationReasons") or [], "reasons")
+
+
+def definition(table, *types, **more):
+    names = ["pk", "sk", "v"][:len(types)]
+    return dict(TableName=table, BillingMode="PAY_PER_REQUEST", KeySchema=keys(*names[:2]), **more,
+                AttributeDefinitions=[{"AttributeName": n, "AttributeType": t} for n, t in zip(names, types)])
+
+
+def keys(*names):
+    return [{"AttributeName": name, "KeyType": role} for name, role in zip(names, ("HASH", "RANGE"))]
+
+
+def with_values(**values):
+    return {"ExpressionAttributeValues": {f":{name}": value for name, value in item(**values).items()}}
+
+
+def script(table):
+    """Calls of all ten operations. Those whose result is an error have its name."""
+    one, two, none = (dict(TableName=table, Key=item(pk="a", sk=number)) for number in (1, 2, 3))
+    units, sizes = {"ReturnConsumedCapacity": "INDEXES"}, {"ReturnItemCollectionMetrics": "SIZE"}
+    paths = {"ProjectionExpression": "l[3], l[1], m.a[1].x, sk, nothing"}
+    query = dict(TableName=table, KeyConditionExpression="pk = :k", **with_values(k="q"))
+    yield "PutItem", dict(TableName=table, Item={**one["Key"], **VALUES}, **units, **sizes), None
+    for more in {}, paths, {"ConsistentRead": True, **units}:
+        yield "GetItem", {**one, **more}, None
+    yield "GetItem", dict(one, ProjectionExpression="l[0], l.a"), "ValidationException"
+    yield "GetItem", none, None
+    yield "UpdateItem", dict(none, UpdateExpression="REMOVE v"), None
+    yield "GetItem", none, None
+    for returns in "NONE", "ALL_OLD", "UPDATED_OLD", "ALL_NEW", "UPDATED_NEW":
+        yield "UpdateItem", dict(
+            one, ReturnValues=returns,
+            **with_values(n=1, big=99, s="t", t="SS", l={"L": [{"S": "x"}]}, a={"SS": ["a"]}),
+            UpdateExpression="REMOVE gone ADD c :n SET v = v + :n, w = if_not_exists(w, :big) - :n, "
+                             "l = list_append(l, :l) DELETE ss :a",
+            ConditionExpression="(v < :n OR v BETWEEN :n AND :big) AND NOT (v IN (:n, :big) OR v <= :n) AND v <> :n "
+                                "AND begins_with(s, :s) AND contains(s, :s) AND attribute_type(ss, :t) AND v >= :n "
+                                "AND size(l) > :n AND attribute_exists(m.a[0]) AND attribute_not_exists(gone)"), None
+        yield "GetItem", one, None
+    never = dict(ConditionExpression="(v > :n OR v = :n) AND v < :n", **with_values(n=1))
+    yield "DeleteItem", {**one, **never}, "ConditionalCheckFailedException"
+    yield "UpdateItem", dict(one, UpdateExpression="SET s = s + v"), "ValidationException"
+    yield "GetItem", dict(one, TableName="absent"), "ResourceNotFoundException"
+    puts = [{"PutRequest": {"Item": item(pk="q", sk={"N": text}, v=at, w="w")}} for at, text in enumerate(NUMBERS)]
+    yield "BatchWriteItem", dict(RequestItems={table: [*puts, {"DeleteRequest": {"Key": none["Key"]}}]}, **units), None
+    for more in ({}, {}, {"Select": "COUNT", **units}, {"ProjectionExpression": "v"},
+                 {"Limit": 3, "ScanIndexForward": False, "ExclusiveStartKey": item(pk="q", sk=100)},
+                 {"IndexName": "by-v", "Limit": 2, "ExclusiveStartKey": item(pk="q", sk=100, v=2)},
+                 {"IndexName": "by-v", "Select": "ALL_ATTRIBUTES"}, {"IndexName": "by-v", "ProjectionExpression": "w"}):
+        yield "Query", {**query, **more}, None
+    yield "Scan", dict(TableName=table, FilterExpression="attribute_exists(m)", Segment=0, TotalSegments=1,
+                       **paths), None
+    for more in {}, paths, {"ConsistentRead": True}:
+        yield "BatchGetItem", dict(RequestItems={table: {"Keys": [one["Key"], two["Key"]], **more}}), None
+    put = {"Put": dict(TableName=table, Item={**two["Key"], **VALUES})}
+    yield "TransactWriteItems", dict(TransactItems=[put, {"ConditionCheck": dict(
+        one, **never, ReturnValuesOnConditionCheckFailure="ALL_OLD")}]), "TransactionCanceledException"
+    yield "TransactWriteItems", dict(**units, **sizes, TransactItems=[
+        put, {"Delete": none}, {"Update": dict(one, UpdateExpression="SET v = :n", **with_values(n=0))}]), None
+    yield "TransactGetItems", dict(TransactItems=[{"Get": one}, {"Get": none}, {"Get": {**two, **paths}}],
+                                   **units), None
+    yield "DeleteItem", dict(one, ReturnValues="ALL_OLD"), None
+    for key in one, two:
+        yield "GetItem", key, None
+
+
+class DaxTest(ClusterTest):
+    regions, options, maxDiff = (USA, EUROPE), OPTIONS, None
+
+    @classmethod
+    def tearDownClass(cls):
+        cls.doClassCleanups()  # or the clients would go on polling a port that is free again
+        super().tearDownClass()
+
+    def compare_operations(self, dax, direct, name):
+        index = {"IndexName": "by-v", "KeySchema": keys("pk", "v"), "Projection": {"ProjectionType": "KEYS_ONLY"}}
+        tables = f"twin-{name}-dax", f"twin-{name}"
+        for table in tables:
+            direct("CreateTable", **definition(table, "S", "N", "N", LocalSecondaryIndexes=[index]))
+        for (operation, members, error), (_, twin, _) in zip(*map(script, tables)):
+            with self.subTest(name, operation=operation, members=list(members)):
+                expected = outcome(direct, operation, twin)
+                self.assertEqual(expected[0] if isinstance(expected, tuple) else None, error)
+                self.assertEqual(outcome(dax, operation, members), expected)
+
+
+@needs_clients
+class Caches(DaxTest):
+    @classmethod
+    def setUpClass(cls):
+        super().setUpClass()
+        cls.clients = Clients(cls)
+
+    def setUp(self):
+        super().setUp()
+        self.dax = self.clients.of()
+        self.cluster.command("reset")
+        self.client().close()
+        self.client(EUROPE).close()
+        self.client().create(self.table)
+
+    def put(self, key, number, dax=None, **more):
+        (dax or self.dax)("PutItem", TableName=self.table, Item=item(pk=key, v=number), **more)
+
+    def get(self, key, dax=None, **more):
+        found = (dax or self.dax)("GetItem", TableName=self.table, Key=item(pk=key), **more).get("Item")
+        return found and int(found["v"]["N"])
+
+    def around(self, key, number):
+        self.client(through_door=True).put(self.table, pk=key, v=number)
+
+    def test_all_operations(self):
+        self.compare_operations(self.dax, self.client().call, "v3")
+
+    def test_all_types_of_keys(self):
+        samples = {"S": {"S": "é"}, "N": {"N": "-12.5"}, "B": {"B": "AP8="}}
+        for types in "N", "B", "NS", "SB", "BN":
+            table, key = f"keys{types}", {name: samples[letter] for name, letter in zip(("pk", "sk"), types)}
+            self.client().call("CreateTable", **definition(table, *types))
+            self.dax("PutItem", TableName=table, Item=key)
+            self.assertEqual((self.client().scan(table), self.dax("Scan", TableName=table)["Items"]), ([key], [key]))
+
+    def test_each_write_goes_through_and_only_if_it_succeeds(self):
+        def update(key):
+            return dict(TableName=self.table, Key=item(pk=key), UpdateExpression="SET v = :n", **with_values(n=1))
+        self.put("a", 1)
+        self.dax("UpdateItem", **update("b"))
+        self.dax("UpdateItem", **update("c"), ReturnValues="ALL_OLD")
+        self.dax("TransactWriteItems", TransactItems=[{"Update": update("d")}])
+        self.dax("BatchWriteItem", RequestItems={self.table: [{"PutRequest": {"Item": item(pk="e", v=1)}}]})
+        self.dax("DeleteItem", TableName=self.table, Key=item(pk="f"))
+        self.refused("ConditionalCheckFailedException", "", self.put, "a", 3, ConditionExpression="v <> v2 AND v = v2")
+        for key in "abcdef":
+            self.around(key, 2)
+        self.assertEqual([self.get(key) for key in "abcdef"], [1, 1, 1, 1, 1, None])
+        self.assertRegex(self.cluster.command("dax"), r"items +hits 6, misses 0, entries 6")
+        self.cluster.command("dax", "flush", USA)
+        self.assertEqual(self.get("a"), 2)
+
+    def test_reads_fill_only_their_own_cache(self):
+        self.assertEqual(self.dax("Scan", TableName=self.table)["Count"], 0)
+        self.assertIsNone(self.get("a"))
+        self.around("a", 1)
+        self.around("b", 1)
+        self.assertEqual([self.get(key, ConsistentRead=True) for key in "ab"], [1, 1])
+        self.dax("TransactGetItems", TransactItems=[{"Get": dict(TableName=self.table, Key=item(pk="b"))}])
+        self.assertEqual(self.dax("Scan", TableName=self.table, Limit=9)["Count"], 2)
+        self.around("b", 2)
+        batch = self.dax("BatchGetItem", RequestItems={self.table: {"Keys": [item(pk="a"), item(pk="b")]}})
+        self.assertEqual(batch["Responses"][self.table], [item(pk="b", v=2)])
+        self.around("b", 3)
+        self.assertEqual(self.get("b"), 2)
+        self.put("c", 1)
+        hit = self.dax("Scan", TableName=self.table, ReturnConsumedCapacity="TOTAL")
+        self.assertEqual((hit["Count"], hit["ConsumedCapacity"]["CapacityUnits"]), (0, 0))
+        self.assertEqual(self.dax("Scan", TableName=self.table, ConsistentRead=True)["Count"], 3)
+        notes.one(self.report(), "dax_stale", count=2)
+        notes.one(self.report(), "dax_hits", doubtful=1)
+        self.cluster.command("clock", "offset", USA, "5m")
+        self.assertEqual(self.dax("Scan", TableName=self.table)["Count"], 3)
+
+    def report(self):
+        done = subprocess.run([TIDEMARK, "report", "--json", "--control", self.cluster.control],
+                              capture_output=True, text=True, timeout=4 * DEADLINE, check=False)
+        return json.loads(done.stdout)
+
+    def test_the_first_cache_is_stale_after_a_failback(self):
+        self.cluster.make_global(self.table, create=False)
+        self.cluster.command("clock", "rate", USA, "-1000000")
+        self.put("a", 1)
+        self.cluster.wait_converged(self.table)
+        self.cluster.command("api", "fail", USA)
+        self.assertEqual(self.get("a"), 1)
+        self.refused("InternalServerErrorException", "", self.put, "a", 2)
+        self.put("a", 2, self.clients.of(EUROPE))
+        self.cluster.command("api", "heal", USA)
+        self.assertEqual(self.cluster.wait_converged(self.table), [item(pk="a", v=2)])
+        self.cluster.command("clock", "offset", USA, "3m")
+        self.assertEqual(self.get("a"), 1)
+        self.cluster.command("clock", "offset", USA, "5m")
+        self.assertEqual(self.get("a"), 2)
+        notes.one(self.report(), "dax_hits", count=2, doubtful=0)
+        self.assertGreater(notes.one(self.report(), "dax_stale", count=1)["age"], 0)
+
+    def test_a_hit_from_an_earlier_table_is_in_doubt(self):
+        self.put("a", 1)
+        self.assertEqual(self.get("a"), 1)
+        self.client(through_door=True).call("DeleteTable", TableName=self.table)
+        wait_until("it is made again", lambda: self.client().call("CreateTable", **definition(self.table, "S")))
+        self.around("a", 2)
+        self.assertEqual([self.get("a"), self.get("a")], [1, 1])
+        notes.one(self.report(), "dax_hits", doubtful=2)
+        self.assertIsNone(self.cluster.command("report", "--json")["figures"]["staleness_max"])
+
+    def test_a_write_that_is_sent_again_around_dax_is_one_call(self):
+        update = dict(TableName=self.table, Key=item(pk="a"), UpdateExpression="add n :one SET #s = :set, l[0] = :one",
+                      ConditionExpression="(attribute_exists(pk)) and (n > :one or n in (:one))",
+                      ExpressionAttributeNames={"#s": "s"},
+                      ExpressionAttributeValues={":one": {"N": "1.0"}, ":set": {"NS": ["20", "1e0"]}})
+        other = {**update, "UpdateExpression": "add n :one SET #s = :one, l[0] = :set"}
+        put = dict(TableName=self.table, Item={**item(pk="b"), **VALUES})
+        door = self.client(through_door=True)
+        door.call("PutItem", TableName=self.table, Item={**item(pk="a", n=1), "l": {"L": [{"N": "1"}]}})
+        for repeats, operation, first, second in ((1, "PutItem", put, put), (2, "UpdateItem", update, update),
+                                                  (None, "UpdateItem", other, update)):
+            self.cluster.command("request", "lost-answer")
+            self.refused("InternalServerErrorException", "", self.dax, operation, **first)
+            door.call(operation, **second)
+            self.assertEqual(self.cluster.command("report", "--json")["figures"]["repeated_writes"], repeats)
+        self.assertEqual(self.cluster.command("report", "--json")["bounds"]["repeated_writes"],
+                         {"at_least": 2, "at_most": 3})
+
+    def test_the_report_counts_lost_writes(self):
+        self.cluster.make_global(self.table, create=False)
+        self.cluster.cut(EUROPE, USA)
+        for key in "abc":
+            self.put(key, 1, self.clients.of(EUROPE, doomed=True))
+        self.cluster.command("region", "wipe", EUROPE)
+        notes.one(self.report(), "lost", count=3)
+
+    def test_a_client_lives_through_a_reset(self):
+        self.dax("PutItem", TableName=self.table, Item=item(pk="a", price=1))
+        self.cluster.command("reset")
+        self.client().close()
+        self.client().create(self.table)
+        self.assertIsNone(self.get("a"))
+        self.dax("PutItem", TableName=self.table, Item=item(pk="a", colour=1))
+        self.dax("PutItem", TableName=self.table, Item=item(pk="b", price=2))
+        self.assertEqual(self.client().scan(self.table), [item(pk="a", colour=1), item(pk="b", price=2)])
+
+    def test_a_transaction_gives_no_item_for_an_empty_projection(self):
+        self.put("a", 1)
+        self.assertNotIn("Item", self.dax("TransactGetItems", TransactItems=[{"Get": dict(
+            TableName=self.table, Key=item(pk="a"), ProjectionExpression="nothing")}])["Responses"][0] or {})
+
+    def test_a_lost_answer_leaves_the_cache_as_it_was(self):
+        self.put("a", 1)
+        self.cluster.command("request", "lost-answer")
+        self.refused("InternalServerErrorException", "may have been carried out", self.put, "a", 2)
+        self.assertEqual((self.get("a"), self.get("a", ConsistentRead=True)), (1, 2))
+
+
+@needs_clients
+class Tables(DaxTest):
+    regions = REGIONS
+
+    def test_a_strong_table_is_cached_like_any_other(self):
+        dax, key = Clients(type(self)).of(), dict(TableName=self.table, Key=item(pk="a"))
+        self.cluster.make_strong(self.table)
+        self.assertNotIn("Item", dax("GetItem", **key))
+        for returns in "NONE", "UPDATED_NEW":
+            dax("UpdateItem", **key, UpdateExpression="ADD v :n", ReturnValues=returns, **with_values(n=1))
+        self.assertEqual(dax("GetItem", **key)["Item"], item(pk="a", v=2))
+        wait_until("the write is taken", lambda: self.client(EUROPE).put(self.table, pk="a", v=9) is not None)
+        self.assertEqual(dax("GetItem", **key)["Item"], item(pk="a", v=2))
+        self.assertEqual(dax("GetItem", **key, ConsistentRead=True)["Item"], item(pk="a", v=9))
+
+    def test_the_report_has_the_time_that_a_call_has_waited_for_a_reread(self):
+        self.cluster.command("reset")  # after a pause, the failed reads of another test would make it a range
+        dax, key = Clients(type(self)).of(), dict(TableName=self.table, Key=item(pk="a"))
+        self.cluster.make_strong(self.table)
+        update = dict(**key, UpdateExpression="ADD v :n", ReturnValues="UPDATED_NEW", **with_values(n=1))
+        wait_until("it is written", lambda: dax("UpdateItem", **update))
+        for region in REGIONS[1:]:
+            self.cluster.command("link", "delay", "--both", USA, region, "100")
+        self.addCleanup(self.cluster.command, "heal")
+        for _ in range(2):
+            dax("UpdateItem", **update)
+        figures = self.cluster.command("report", "--json")["figures"]
+        self.assertGreaterEqual(figures["failover"], 0.35)  # two round trips of the injected delay
+
+    def test_a_throttled_key_comes_back_and_is_not_cached(self):
+        dax, asked = Clients(type(self)).of(), {self.table: {"Keys": [item(pk="hot"), item(pk="a")]}}
+        self.client().create(self.table)
+        self.client().put(self.table, pk="hot")
+        self.cluster.command("api", "throttle", USA, "--table", self.table, "--key", "hot")
+        self.assertEqual(dax("BatchGetItem", RequestItems=asked)["UnprocessedKeys"][self.table]["Keys"],
+                         [item(pk="hot")])
+        self.cluster.command("api", "heal", USA)
+        self.assertEqual(dax("BatchGetItem", RequestItems=asked)["Responses"][self.table], [item(pk="hot")])
+
+
+class Connections(DaxTest):
+    options = (*OPTIONS, "--journal", "off")
+
+    def setUp(self):
+        super().setUp()
+        self.url = clusters(self.cluster)[USA, "tidemark"]["url"]
+        self.client(through_door=True).create(self.table)
+        self.request, self.connection = get_item(self.table, "a"), self.enterContext(connect(self.url))
+        self.assertEqual(ask(self.connection, self.request), NO_ITEM)
+        self.client(through_door=True).put(self.table, pk="a")
+
+    def test_a_broken_frame_closes_only_its_connection(self):
+        head = self.request[:6]
+        for broken in b"GET / HTTP/1.1", b"\1\x1a\0\0\0\0", head + b"\xff", head + b"\x81" * 99, head + b"\x5a\2\0\0\0":
+            with connect(self.url) as other:
+                self.assertEqual(ask(other, broken), b"")
+            with connect(self.url) as hasty:
+                hasty.sendall(get_item(self.table, broken.hex()[:40]))
+        self.assertIn(b"ValidationException", ask(self.connection, head + b"\0\0\0"))
+        self.connection.sendall(self.request * 100)
+        with self.connection.makefile("rb") as answers:
+            self.assertEqual(answers.read(200), NO_ITEM * 100)
+
+    def test_dax_stops_with_its_region(self):
+        for fault in ("region", "pause", USA), ("fault", "client.block", f"region={USA}", "how=blackhole"):
+            self.cluster.command(*fault)
+            self.connection.sendall(self.request)
+            self.assertFalse(select.select([self.connection], [], [], 0.1)[0])
+            self.cluster.command("heal")
+            self.assertEqual(self.connection.recv(9), NO_ITEM)
+        self.cluster.command("region", "kill", USA)
+        self.assertEqual(ask(self.connection, self.request), b"")
+        self.assertRaises(ConnectionRefusedError, connect, self.url)
+        self.assertIn("does not answer at dax://", self.cluster.command("status"))
+        self.cluster.command("region", "restart", USA)
+        self.assertEqual(ask(self.enterContext(connect(self.url)), self.request), b"\x80\xa1\0\x41\1")
+
+
+@needs_clients
+class Secure(DaxTest):
+    @classmethod
+    def setUpClass(cls):
+        def user(name, action, arn, **more):
+            return {"UserName": name, "AccessKeys": [{"AccessKeyId": name, "SecretAccessKey": "secret", **more}],
+                    "Policies": [{"Version": "2012-10-17",
+                                  "Statement": [dict(Effect="Allow", Action=action, Resource=arn)]}]}
+        users = Path(cls.enterClassContext(tempfile.TemporaryDirectory()), "users.json")
+        users.write_text(json.dumps({"Users": [user("ADMIN", "*", "*"), user("TABLES", "dynamodb:*", "*"), user(
+            "READER", "dax:GetItem", f"arn:aws:dax:{USA}:000000000000:cache/tidemark", SessionToken="token")]}))
+        cls.options = (*OPTIONS, "--tls", "auto", "--auth", str(users))
+        super().setUpClass()
+        cls.clients = Clients(cls, NODE_EXTRA_CA_CERTS=cls.cluster.ca_file())
+
+    def direct(self, operation, **members):
+        request = AWSRequest("POST", self.cluster.endpoint(), {"X-Amz-Target": f"DynamoDB_20120810.{operation}",
+                             "Content-Type": "application/x-amz-json-1.0"}, json.dumps(members))
+        SigV4Auth(Credentials("ADMIN", "secret"), "dynamodb", USA).add_auth(request)
+        status, headers, body = self.client(through_door=True).http("POST", "/", request.body, dict(request.headers))
+        if status != 200:
+            raise ApiError(status, json.loads(body), headers)
+        return json.loads(body)
+
+    def test_all_operations(self):
+        self.assertTrue(self.clients.urls[USA].startswith("daxs://127.0.0.1:"))
+        for kind in "v3", "v2":
+            self.compare_operations(self.clients.of(kind=kind), self.direct, kind)
+
+    def test_the_document_client(self):
+        dax, table = self.clients.of(kind="document"), self.table
+        key = dict(TableName=table, Key={"pk": "a"})
+        whole = {"pk": "a", "v": [0.1, None, {"x": True}], "s": "x" * 300000}
+        self.direct("CreateTable", **definition(table, "S"))
+        dax("batchWrite", RequestItems={table: [{"PutRequest": {"Item": {"pk": "b"}}}]})
+        dax("transactWrite", TransactItems=[{"Delete": dict(key, Key={"pk": "b"})}])
+        dax("put", TableName=table, Item={**whole, "gone": 1})
+        dax("update", **key, UpdateExpression="REMOVE gone")
+        found = [dax("get", **key)["Item"], dax("transactGet", TransactItems=[{"Get": key}])["Responses"][0]["Item"],
+                 *dax("batchGet", RequestItems={table: {"Keys": [key["Key"]]}})["Responses"][table],
+                 *dax("query", TableName=table, KeyConditionExpression="pk = :k",
+                      ExpressionAttributeValues={":k": "a"})["Items"],
+                 *dax("scan", TableName=table)["Items"], dax("delete", **key, ReturnValues="ALL_OLD")["Attributes"]]
+        self.assertEqual([each == whole for each in found], [True] * 6)
+
+    def test_a_call_needs_a_signature_and_its_action(self):
+        self.direct("CreateTable", **definition(self.table, "S"))
+        key = dict(TableName=self.table, Key=item(pk="a"))
+        reader = self.clients.of(key=dict(KEY, accessKeyId="READER", sessionToken="token"))
+        self.clients.of()("PutItem", TableName=self.table, Item=key["Key"])
+        self.assertEqual(reader("GetItem", **key)["Item"], key["Key"])
+        self.refused("AccessDeniedException", "dax:DeleteItem", reader, "DeleteItem", **key)
+        self.refused("AccessDeniedException", "dax:DeleteItem", reader, "TransactWriteItems",
+                     TransactItems=[{"Delete": key}])
+        for wrong, text in ({"accessKeyId": "TABLES"}, "dax:GetItem"), ({"secretAccessKey": "x"}, "does not match"):
+            self.assertRaisesRegex(ApiError, text, self.clients.of(key={**KEY, **wrong}), "GetItem", **key)
+        self.assertRaisesRegex(ClientError, "dax:DescribeClusters",
+                               aws(self.cluster, "dax", "TABLES").describe_clusters)
+        plain = aws(self.cluster, "dax").create_cluster(ClusterName="plain", NodeType="any", ReplicationFactor=1,
+                                                        IamRoleArn="role", ClusterEndpointEncryptionType="NONE")
+        with connect(plain["Cluster"]["ClusterDiscoveryEndpoint"]["URL"]) as unsigned:
+            self.assertIn(b"MissingAuthenticationToken", ask(unsigned, get_item(self.table, "a")))
+
+
+if __name__ == "__main__":
+    main()

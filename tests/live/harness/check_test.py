@@ -1,0 +1,176 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""./check itself: it counts truly, leaves no test out, and hands nothing of its caller to the tests.
+
+A copy of the script runs on a small project, with the real CMake, ninja and ctest."""
+
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from lib import inheritance
+from lib.cluster import BUILD, DEADLINE, ROOT, main, wait_until
+from lib.processes import is_running
+
+COPIED = "check", ".ci/run", ".ci/progress.sh", "tests/count_results.py", "tests/live/lib/inheritance.py"
+PRESETS = {"version": 6, "configurePresets": [{"name": "test", "generator": "Ninja", "binaryDir": "build/test"}]}
+PROJECT = """
+cmake_minimum_required(VERSION 3.25)
+project(small NONE)
+enable_testing()
+add_custom_target(check_programs COMMAND sh ${CMAKE_SOURCE_DIR}/build.sh)
+add_custom_target(room_first)
+add_custom_target(room_second)
+file(WRITE ${CMAKE_BINARY_DIR}/tests/rooms.txt "first code/first/a.c\\nsecond code/second/b.c\\n")
+function(script name)
+  add_test(NAME ${name} COMMAND ${CMAKE_SOURCE_DIR}/${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set_tests_properties(${name} PROPERTIES LABELS "${ARGN}" SKIP_RETURN_CODE 77)
+endfunction()
+script(one unit room_first)
+script(two unit room_second)
+script(feature features)
+"""
+# As nohup in the background of a developer's shell, and worse.
+CALLER = ("env", "--ignore-signal=HUP,INT,QUIT", "--block-signal=USR1", f"--unset={inheritance.DONE}", "AWS_PROFILE=x",
+          "TIDEMARK_UP_PORT=1", "https_proxy=x", "PGHOST=x", "bash", "-c", 'umask 077; exec "$@"', "-")
+SHOW_INHERITED = ("grep -E '^(Umask|SigIgn|SigBlk)' /proc/self/status; "
+                  "env | grep -E '^(AWS_PROFILE|TIDEMARK_UP|PG)|_proxy='")
+NOTHING_INHERITED = ["Umask:", "0022", "SigBlk:", "0" * 16, "SigIgn:", "0" * 16]
+
+
+class SmallProject(unittest.TestCase):
+    def setUp(self):
+        self.root = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-check-")))
+        for name in COPIED:
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy(Path(ROOT, name), self.root / name)
+        self.write({"CMakeLists.txt": PROJECT, "CMakePresets.json": json.dumps(PRESETS), "build.sh": "",
+                    ".ci/packages.sh": "install_missing() { :; }", "code/first/a.c": "", "code/first/a.h": "",
+                    "code/second/b.c": "", "code/second/only.h": ""})
+        self.scripts(one="", two="", feature="")
+
+    def write(self, files):
+        for name, text in files.items():
+            (self.root / name).parent.mkdir(parents=True, exist_ok=True)
+            (self.root / name).write_text(text)
+
+    def scripts(self, **texts):
+        for name, text in texts.items():
+            self.write({name: f"#!/bin/sh\necho {name} >>ran\n{text}\n"})
+            (self.root / name).chmod(0o755)
+
+    def start(self, *arguments, before=()):
+        return subprocess.Popen([*before, self.root / "check", *arguments], cwd=self.root, text=True,
+                                stdout=subprocess.PIPE, stderr=subprocess.STDOUT, start_new_session=True)
+
+    def ends(self, process, status, last_line):
+        output = process.communicate(timeout=DEADLINE)[0]
+        self.assertEqual((process.returncode, output.splitlines()[-1]), (status, last_line), output)
+        return output
+
+    def ran(self):
+        """The tests that have started since the last call."""
+        path = self.root / "ran"
+        names = sorted(path.read_text().split()) if path.exists() else []
+        path.unlink(missing_ok=True)
+        return names
+
+    def test_closing_lines_and_skips_are_counted(self):
+        self.scripts(one="echo 'one: skipped a: no client'; echo 'one: 7 passed, 0 failed, 1 skipped'",
+                     two="echo no browser; exit 77",
+                     feature="printf '[  SKIPPED ] b\\n[  SKIPPED ] 1 test(s), listed below:\\n[  SKIPPED ] b\\n'")
+        output = self.ends(self.start(), 0, "7 passed, 0 failed, 3 skipped")
+        self.assertIn("one: skipped a: no client\n", output)
+        self.assertIn("two: skipped: no browser\n", output)
+
+    def test_every_kind_of_failure_is_counted(self):
+        self.scripts(one="echo 'one: 3 passed, 0 failed, 0 skipped'; kill -ABRT $$",
+                     feature="echo 'feature: 1 passed, 2 failed, 0 skipped'")
+        (self.root / "two").unlink()
+        output = self.ends(self.start(), 1, "4 passed, 4 failed, 0 skipped")
+        self.assertEqual(re.findall(r"^FAILED: (\w+)", output, re.M), ["one", "two", "feature"])
+        self.assertIn("one has failed", output)
+
+    def test_a_unit_test_is_judged_by_its_output_too(self):
+        self.write({"CMakeLists.txt": PROJECT + "script(early_test unit)"})
+        self.scripts(early_test="echo '[ RUN      ] first'")
+        self.assertIn("ended before its last case", self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped"))
+        self.scripts(early_test="echo '[  FAILED  ] first'")
+        self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped")
+
+    def test_no_test_runs_after_a_failed_build(self):
+        self.write({"build.sh": "echo a mistake; exit 1"})
+        self.assertIn("a mistake", self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped"))
+        self.assertEqual(self.ran(), [])
+
+    def test_a_stage_or_a_path_chooses_its_tests(self):
+        for argument, names in (("features", ["feature"]), ("code/first/a.c", ["one"]), ("code/first/a.h", ["one"]),
+                                ("code/second/only.h", ["two"]), ("code/", ["one", "two"])):
+            with self.subTest(argument):
+                self.ends(self.start(argument), 0, f"{len(names)} passed, 0 failed, 0 skipped")
+                self.assertEqual(self.ran(), names)
+
+    def test_what_chooses_no_test_does_not_pass(self):
+        self.assertIn("no room", self.ends(self.start("build.sh"), 1, "0 passed, 1 failed, 0 skipped"))
+        for word in "feature-x", "":
+            process = self.start(word)
+            self.assertIn(f"{word} is neither a stage nor a file", process.communicate(timeout=DEADLINE)[0])
+            self.assertEqual((process.returncode, self.ran()), (2, []))
+
+    def test_ci_runs_both_checks_and_fails_with_either(self):
+        for failing, status in ("x", 0), ("", 1), ("deep", 1):
+            self.write({"check": f'#!/bin/sh\necho "check $1"; [ "$1" != "{failing}" ]'})
+            done = subprocess.run([self.root / ".ci/run"], text=True, stdout=subprocess.PIPE, check=False)
+            self.assertEqual((done.returncode, done.stdout), (status, "check \ncheck deep\n"))
+
+    def test_tests_inherit_nothing_from_the_caller(self):
+        self.scripts(one=f"({SHOW_INHERITED}) >inherited; true")
+        self.ends(self.start("unit", before=CALLER), 0, "2 passed, 0 failed, 0 skipped")
+        self.assertEqual((self.root / "inherited").read_text().split(), NOTHING_INHERITED)
+
+    def start_waiting_test(self, before=()):
+        self.scripts(feature="echo $$ >pid.new; mv pid.new pid; while [ -e pid ]; do sleep 0.05; done")
+        process = self.start("features", before=before)
+        wait_until("the test runs", (self.root / "pid").exists)
+        return process, int((self.root / "pid").read_text())
+
+    def test_a_hangup_under_nohup_stops_no_test(self):
+        process, _ = self.start_waiting_test(before=CALLER)
+        os.killpg(process.pid, signal.SIGHUP)
+        (self.root / "pid").unlink()
+        self.ends(process, 0, "1 passed, 0 failed, 0 skipped")
+
+    def test_an_interrupt_ends_the_tests(self):
+        process, pid = self.start_waiting_test()
+        os.killpg(process.pid, signal.SIGINT)
+        wait_until("the test has ended", lambda: not is_running(pid))
+        self.assertNotIn(" passed", process.communicate(timeout=DEADLINE)[0])
+        self.assertNotEqual(process.returncode, 0)
+
+
+class ThisTree(unittest.TestCase):
+    def test_a_live_test_that_is_started_by_hand_hands_nothing_on(self):
+        script = f"import lib.cluster, subprocess; subprocess.run({SHOW_INHERITED!r}, shell=True)"
+        shown = subprocess.check_output([*CALLER, sys.executable, "-Bc", script], text=True, timeout=DEADLINE,
+                                        env={**os.environ, "PYTHONPATH": os.path.join(ROOT, "tests", "live")})
+        self.assertEqual(shown.split(), NOTHING_INHERITED)
+
+    def test_every_test_has_a_label_that_a_stage_runs(self):
+        chosen = "|".join(re.findall(r"run_ctest \w+ [\w-]+ -L '(.*?)'", Path(ROOT, "check").read_text()))
+        with tempfile.TemporaryDirectory() as folder:  # ctest rewrites the log of the folder that it is given
+            Path(folder, "CTestTestfile.cmake").write_text(f'subdirs("{os.path.abspath(BUILD)}")')
+            listed = lambda *options: [test["name"] for test in json.loads(subprocess.check_output(
+                ["ctest", "--test-dir", folder, "--show-only=json-v1", *options]))["tests"]]
+            self.assertIn("live/dynamodb/api", listed("-L", chosen))
+            self.assertEqual(listed("-LE", chosen), [])
+
+
+if __name__ == "__main__":
+    main()

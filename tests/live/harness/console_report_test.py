@@ -1,0 +1,151 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The console's panel of the report, in a real browser: what it shows, and when it asks for a report.
+With TIDEMARK_SHOTS=FOLDER it leaves pictures there."""
+
+import itertools
+import os
+import unittest
+
+from harness.console_test import CONTRASTS, SHOTS
+from lib import notes
+from lib.browser import MISSING, Browser
+from lib.cluster import EUROPE, USA, Cluster, main, wait_until
+
+UNKNOWN = "unknown: quiet"
+HEIGHT = "return document.getElementById('missing').offsetHeight"
+# Plays steps on a panel of its own, with a clock that only the steps move. Gives the questions asked after each step.
+PACING = """
+return import("/missing.mjs").then(async ({ MissingPanel }) => {
+  const report = { counts: {}, complete: true, judged_writes: 1, until_ms: 5000, notes: [] };
+  const link = { kind: "up" }, view = { regions: new Map(), links: new Map([["link", link]]) };
+  let now = 0, asked = 0, answer, seconds = [];
+  const panel = new MissingPanel((id) => document.getElementById(id).cloneNode(true), () => {
+    asked += 1;
+    return new Promise((resolve) => { answer = resolve; });
+  });
+  const hide = (value) => Object.defineProperty(document, "hidden", { value, configurable: true });
+  const steps = {
+    event: () => panel.hear({ kind: "down" }), election: () => panel.hear({ kind: "leader" }),
+    answer: () => answer(report), doubt: () => answer({ ...report, counts: { doubtful: 1 } }),
+    hide: () => hide(true), show: () => hide(false), cut: () => { link.kind = "cut"; },
+    write: () => { seconds = [{ at_ms: 6000, regions: { a: { good_writes: 1, bad_writes: 0, direct_writes: 0 } } }]; },
+  };
+  performance.now = () => now;
+  const counts = [];
+  for (const step of arguments[0]) {
+    if (typeof step === "number") now += step; else steps[step]();
+    await null;
+    panel.show(view, seconds);
+    counts.push(asked);
+  }
+  return counts;
+});
+"""
+# The label, text and tone of each figure and row. A page that comes into view asks at once.
+ROWS = """
+document.dispatchEvent(new Event("visibilitychange"));
+return [...document.querySelectorAll("#missing dd")]
+  .map((node) => [node.previousElementSibling.textContent, node.textContent, node.dataset.tone]);
+"""
+
+
+@unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+class Panel(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = cls.enterClassContext(Browser())
+
+    def start(self, *options):
+        self.cluster = self.enterContext(Cluster((USA, EUROPE), options=options))
+        self.browser.show(1280)
+        self.browser.open(self.cluster.control + "/")
+
+    def see(self, lost, overwritten, *texts, age="As of"):
+        """Waits for two figures, each a pattern of its text and tone, and for rows with these texts."""
+        def shown():
+            self.rows = self.browser.run(ROWS)
+            for (_, text, tone), pattern in zip(self.rows[1:], (lost, overwritten)):
+                self.assertRegex(f"{text}: {tone}", f"^{pattern}$")
+            self.assertLessEqual(set(texts), {text for _, text, _ in self.rows})
+            return age in self.browser.text("#missing-age")
+        wait_until(f"the panel shows {lost} and {overwritten}", shown, poll=0.05)
+
+    def see_note(self, lost, overwritten, code, status=0, **arguments):
+        report = self.cluster.command("report", "--json", status=status)
+        note = notes.one(report, code, **arguments)
+        self.see(lost, overwritten, note["text"])
+        if "advice" in note:
+            self.assertIn(["To do", note["advice"], "warn"], self.rows)
+        return report
+
+    def write(self, region, *keys):
+        for key in keys:
+            self.cluster.client(region, through_door=True).put("orders", pk=key)
+
+    def test_it_tells_the_three_kinds_apart(self):
+        self.start()
+        self.see_note(UNKNOWN, UNKNOWN, "no_request", status=3)
+        height = self.browser.run(HEIGHT)
+        self.assertEqual(self.rows[0], ["Failover", "unknown", "quiet"])
+        self.cluster.make_global("orders")
+        self.cluster.cut_both(USA, EUROPE)
+        self.write(USA, "<b>a", "<b>b", "<b>c")
+        self.see("0 writes: ", "0: ")
+        self.write(EUROPE, "<b>a")
+        self.see_note("0 writes: ", "0: ", "pending", count=1)
+        self.cluster.command("region", "kill", USA)
+        self.see_note("0 writes: ", "0: ", "stranded", count=3)
+        self.assertEqual(self.rows[3][2], "warn")
+        self.cluster.command("region", "wipe", USA)
+        report = self.see_note("3 writes .*: bad", "0: ", "lost_items", count=3)
+        self.assertEqual([text for _, text, _ in self.rows],
+                         [note["text"] for note in report["notes"] if note["part"] != "verdict"])
+        self.assertEqual([label for label, _, _ in self.rows[-3:]], ["Failover", "Lost", ""])
+        self.assertIn("<b>c", self.browser.text("#missing"))
+        self.cluster.client(EUROPE).put("orders", pk="past the front door")
+        self.see_note("at least 3 writes .*: bad", UNKNOWN, "direct_writes")
+        self.assertEqual(self.browser.run(HEIGHT), height)
+        for width, dark in itertools.product((390, 1280), (False, True)):
+            self.browser.show(width, dark=dark)
+            self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), width)
+            self.assertEqual(self.browser.run(CONTRASTS), [])
+            if SHOTS:
+                self.browser.picture(os.path.join(SHOTS, f"console-missing-{width}-{dark:d}.png"), height=1000)
+        self.assertEqual(self.browser.said, [])
+
+    def test_writes_without_a_fault_wait_for_the_button(self):
+        self.start()
+        self.cluster.make_global("orders")
+        self.write(USA, "a")
+        self.see("0 writes: ", "0: ")
+
+        def behind():
+            self.write(USA, "b")
+            return "without later writes" in self.browser.text("#missing-age")
+        wait_until("the panel says that it is behind", behind, poll=0.2)
+        self.cluster.client(USA).put("orders", pk="past the front door")
+        self.browser.run("const fetch = window.fetch, held = new Promise((resolve) => { window.release = resolve; });"
+                         "window.fetch = async (to, how) => { if (to.includes('report')) await held;"
+                         "  return fetch(to, how); };"
+                         "document.getElementById('missing-judge').click()")
+        self.see("0 writes: quiet", "0: quiet", age="Out of date")
+        self.browser.run("window.release()")
+        self.see(UNKNOWN, UNKNOWN)
+
+    def test_without_a_journal_and_when_it_asks(self):
+        self.start("--journal", "off")
+        self.see(UNKNOWN, UNKNOWN, age="Not judged")
+        wait_until("the panel says why", lambda: "the journal is off" in self.browser.text("#missing-headline"))
+        for name, steps, counts in (
+                ("one at a time", [0, "event", 9000], [1, 1, 1]),
+                ("only after an event", [0, "answer", 9000, "election", "event"], [1, 1, 1, 1, 2]),
+                ("a slow answer makes a long pause", [0, 4000, "answer", "event", 20000, 1000], [1, 1, 1, 1, 1, 2]),
+                ("not while hidden", [0, "answer", "hide", "event", 9000, "show"], [1, 1, 1, 1, 1, 2]),
+                ("writes count during a fault", [0, "answer", 9000, "write", "cut"], [1, 1, 1, 1, 2]),
+                ("a few retries in doubt", [0, *["doubt", 99000] * 7], [1, 1, 2, 2, 3, 3, 4, 4, 5, 5, *[6] * 5])):
+            self.assertEqual(self.browser.run(PACING, steps), counts, name)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,371 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Tests the manual, README.md and docs/*.md: its examples, links, pictures and size, and that it agrees with
+`tidemark help`. The examples of the READMEs beside the code are tested too.
+
+The ```sh blocks of a page run in order, in one shell with `set -euo pipefail`, in a scratch folder that looks like a
+clone. A page that runs no `up` itself gets a default cluster. `up` always detaches and takes free ports, which replace
+localhost:8000, 8001, ... and 8474 in the text. A ```yaml block must be a valid scenario if it has `phases:`, else a
+valid file of `up --config`. A ```json block must parse, and a ```text block is output. Other blocks need a mark.
+
+Marks are comments on the lines just before a block:
+
+    <!-- expect: REGEX -->      the block's standard output must match; `.` also matches a newline
+    <!-- file: NAME -->         the block is saved as NAME, for a later block of the page that uses it
+    <!-- from: PATH -->         the block is a part of this file of the tree, which has its own test
+    <!-- tested by: PATH -->    this test runs the example instead
+    <!-- not run: REASON -->    the example cannot run in a test
+
+`harness/manual_test.py Examples.test_first_failover` runs one page."""
+
+import concurrent.futures
+import functools
+import json
+import os
+import re
+import shlex
+import subprocess
+import tempfile
+import textwrap
+import unittest
+from pathlib import Path
+from typing import NamedTuple
+from xml.etree import ElementTree
+
+import yaml
+
+from harness import screenshots
+from lib.browser import MISSING
+from lib.cluster import BUILD, DEADLINE, ROOT, TIDEMARK, main
+from lib.processes import free_ports
+
+TREE = Path(ROOT)
+PAGES = [TREE / "README.md", *sorted(TREE.glob("docs/*.md"))]
+READMES = sorted(page for top in ("chaos", "conflict", "net", "region") for page in TREE.glob(f"{top}/**/README.md")
+                 if "node_modules" not in page.parts)  # they have the rarer examples
+FENCED = re.compile(r"((?:^ *<!--[^\n]*-->\n)*)^ *```(\w*)\n(.*?)^ *```$", re.M | re.S)
+EXEMPTING = {"file", "from", "tested by", "not run"}
+WORDS_MAX, PAGE_WORDS_MAX, README_WORDS_MAX = 38_000, 1_600, 800
+PORTS = 12  # the front door, the Regions, and last the control API
+
+
+class Block(NamedTuple):
+    marks: dict[str, str]
+    language: str
+    text: str
+
+    def is_checked_as(self, language):
+        return self.language == language and not EXEMPTING & set(self.marks)
+
+
+def blocks(page):
+    return [Block(dict(re.findall(r"<!-- ([^:\n]*): (.*) -->", marks)), language, textwrap.dedent(text))
+            for marks, language, text in FENCED.findall(page.read_text())]
+
+
+def prose(page):
+    return FENCED.sub("", page.read_text())
+
+
+class Clone:
+    """A scratch folder in which examples find the tree's files, the programs under test and free ports."""
+
+    def __init__(self, folder):
+        self.folder, self.port = Path(folder), free_ports(PORTS)
+        for name in "chaos", "docs", "tests":
+            (self.folder / name).symlink_to(TREE / name)
+        (self.folder / "build").mkdir()
+        (self.folder / "build/release").symlink_to(os.path.abspath(BUILD))
+        (self.folder / "up").write_text('#!/bin/sh\nexec tidemark up "$@"\n')
+        (self.folder / "up").chmod(0o755)
+
+    def with_ports(self, text):
+        ports = {8000 + n: self.port + n for n in (*range(PORTS - 1), 80)} | {8474: self.port + PORTS - 1}
+        return re.sub(r"(localhost:|127\.0\.0\.1:|\[::1\]:)(\d+)",
+                      lambda found: f"{found[1]}{ports.get(int(found[2]), found[2])}", text)
+
+    def run(self, script):
+        """Runs a script in bash. A cluster that the script leaves behind is stopped."""
+        control = self.with_ports("127.0.0.1:8474")
+        environment = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "TIDEMARK_"))}
+        environment.update(
+            PATH=f"{os.path.dirname(TIDEMARK)}:/usr/bin:{os.environ['PATH']}", PYTHONDONTWRITEBYTECODE="1",
+            AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_EC2_METADATA_DISABLED="true",
+            AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull,
+            TIDEMARK_ENDPOINT=self.with_ports("http://127.0.0.1:8000"), TIDEMARK_UP_PORT=str(self.port),
+            TIDEMARK_UP_CONTROL=control, TIDEMARK_UP_DETACH="1", TIDEMARK_UP_WITH_PARENT="1")
+        # Without the trap, a cluster would still write into the folder while that is removed.
+        script = f"set -euo pipefail\ntrap 'tidemark stop &>/dev/null || true' EXIT\n{script}"
+        return subprocess.run(["timeout", f"{5 * DEADLINE:g}", "bash", "-c", script], cwd=self.folder, env=environment,
+                              stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+
+def run_blocks(page_blocks, tries=3):
+    """Returns the finished shell, and each sh block that began with its output."""
+    running = [block for block in page_blocks if block.is_checked_as("sh")]
+    for block in running:  # Debian's AWS CLI ignores AWS_ENDPOINT_URL_DYNAMODB, and would call the real AWS
+        for call in re.findall(r"\baws .*", block.text.replace("\\\n", "")):
+            assert "--endpoint-url" in call, f"no --endpoint-url: {call}"
+    starts_cluster = any(re.search(r"(\./|tidemark )up\b", block.text) for block in running)
+    with tempfile.TemporaryDirectory(prefix="tidemark-manual-") as folder:
+        clone, script = Clone(folder), "" if starts_cluster else "tidemark up >/dev/null\n"
+        for number, block in enumerate(page_blocks):
+            if "file" in block.marks:
+                path = clone.folder / block.marks["file"]
+                path.parent.mkdir(parents=True, exist_ok=True)
+                path.write_text(clone.with_ports(block.text))
+            elif block.is_checked_as("sh"):
+                script += f"{{\n{clone.with_ports(block.text)}}} >'{folder}/.output-{number}'\n"
+        done = clone.run(script)
+        if done.returncode and tries > 1 and "in use" in done.stdout:  # another test took a port
+            return run_blocks(page_blocks, tries - 1)
+        return done, [(block, output.read_text()) for number, block in enumerate(page_blocks)
+                      if (output := clone.folder / f".output-{number}").exists()]
+
+
+class Examples(unittest.TestCase):
+    """One test for each page with sh blocks. Pages mostly wait, so two run at a time."""
+
+    chosen = []
+
+    def __init__(self, name="runTest"):
+        super().__init__(name)
+        if page := getattr(getattr(self, name, None), "page", None):
+            self.chosen.append(page)
+
+    @classmethod
+    def setUpClass(cls):
+        threads = cls.enterClassContext(concurrent.futures.ThreadPoolExecutor(2))
+        cls.runs = {page: threads.submit(run_blocks, blocks(page)) for page in cls.chosen}
+
+    @classmethod
+    def add(cls, page):
+        def test(self):
+            done, outputs = self.runs[page].result()
+            last = "".join(f"{block.text}\n{output}" for block, output in outputs[-1:])
+            self.assertEqual(done.returncode, 0, f"{page.name}:\n{last}\n{done.stdout}")
+            self.assertEqual(len(outputs), sum(block.is_checked_as("sh") for block in blocks(page)))
+            for block, output in outputs:
+                if "expect" in block.marks:
+                    self.assertRegex(output, re.compile(block.marks["expect"], re.S), block.text)
+        test.page = page
+        name = page.parent.name if page in READMES else page.stem
+        setattr(cls, "test_" + name.lower().replace("-", "_"), test)
+
+
+for each in PAGES + READMES:
+    if any(block.is_checked_as("sh") for block in blocks(each)):
+        Examples.add(each)
+
+
+class Blocks(unittest.TestCase):
+    def each(self):
+        return [(page, block) for page in PAGES + READMES for block in blocks(page)]
+
+    def test_no_example_escapes(self):
+        for page in PAGES:
+            with self.subTest(page.name):
+                self.assertEqual(re.findall(r"\n\n {4}.*|```.*", prose(page)), [], "put it into a fenced block")
+                self.assertEqual(re.findall(r"<!--.*", prose(page)), [], "a mark belongs just before its block")
+        for page, block in self.each():
+            with self.subTest(page.name, block=block.text[:60]):
+                self.assertLessEqual(set(block.marks), EXEMPTING | {"expect"})
+                if "expect" in block.marks:
+                    self.assertTrue(block.is_checked_as("sh"), "only a block that runs has an output")
+                if not EXEMPTING & set(block.marks):
+                    self.assertIn(block.language, ("sh", "yaml", "json", "text"), "it needs a mark")
+                    self.assertNotRegex(block.text, r"(?m)^\$ ", "commands belong in an sh block")
+
+    def test_marks_are_true(self):
+        for page, block in self.each():
+            with self.subTest(page.name, marks=block.marks):
+                if "tested by" in block.marks:
+                    self.assertTrue((TREE / block.marks["tested by"]).is_file())
+                if "from" in block.marks:
+                    self.assertIn(block.text, (TREE / block.marks["from"]).read_text())
+                if "file" in block.marks:
+                    self.assertIn(block.marks["file"], "".join(b.text for b in blocks(page) if b.is_checked_as("sh")))
+
+    def test_json_parses(self):
+        for page, block in self.each():
+            if block.is_checked_as("json"):
+                with self.subTest(page.name, block=block.text[:60]):
+                    json.loads(block.text)
+
+    def test_yaml_is_accepted(self):
+        for page, block in self.each():
+            if block.is_checked_as("yaml"):
+                is_scenario = re.search(r"^phases:", block.text, re.M)
+                command = "tidemark chaos check it.yaml\n" if is_scenario else "tidemark up --config it.yaml\n"
+                files = [other for other in blocks(page) if "file" in other.marks]
+                with self.subTest(page.name, block=block.text[:60]):
+                    done, _ = run_blocks([*files, block._replace(marks={"file": "it.yaml"}), Block({}, "sh", command)])
+                    self.assertEqual(done.returncode, 0, done.stdout)
+
+
+class Workflow(unittest.TestCase):
+    """The shell steps of the workflow in docs/ci.md, each in a shell of its own, as on GitHub."""
+
+    PROJECT = """
+        mkdir -p tools runner packed/tidemark-0/bin
+        ln -s "$PWD"/build/release/tidemark packed/tidemark-0/bin
+        tar -czf tools/tidemark-0.tar.gz -C packed tidemark-0
+        echo 'docs/points.py create && docs/points.py home' >test.sh && chmod +x test.sh
+        echo '{name: failover, cluster: {regions: [us-east-1, eu-west-1]}, workload: {exec: ./test.sh},
+               phases: [{for: 10m}], expect: {exit_code: 0}}' >failover.yaml
+        export RUNNER_TEMP=$PWD/runner GITHUB_PATH=$PWD/runner/path
+        touch "$GITHUB_PATH"
+        unset TIDEMARK_UP_DETACH TIDEMARK_UP_WITH_PARENT
+    """
+
+    def test_the_steps_run(self):
+        text, = (block.text for block in blocks(TREE / "docs/ci.md") if "\njobs:" in block.text)
+        clone = Clone(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-manual-")))
+        job, = yaml.safe_load(clone.with_ports(text))["jobs"].values()
+        variables = shlex.join(f"{name}={value}" for name, value in job["env"].items())
+        done = clone.run(self.PROJECT + "".join(
+            f'env {variables} PATH="/usr/bin:$(paste -sd: "$GITHUB_PATH")" bash -ec {shlex.quote(step["run"])}\n'
+            for step in job["steps"] if "run" in step))
+        self.assertEqual(done.returncode, 0, done.stdout)
+        kept = clone.folder / job["steps"][-1]["with"]["path"]
+        self.assertLessEqual({"tests.html", "report.html", "junit.xml"}, {path.name for path in kept.rglob("*")})
+
+
+def anchors(page):
+    """As GitHub makes them of the headings."""
+    headings = re.findall(r"^#+ (.*)", prose(page), re.M)
+    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+
+
+def links(page):
+    return re.findall(r"\]\((?!https?:|mailto:)([^)#]*)#?([^)]*)\)", prose(page))
+
+
+def files_of_the_tree():
+    for folder, folders, files in os.walk(TREE):
+        folders[:] = [name for name in folders
+                      if name not in ("build", "node_modules", "runs", "__pycache__") and name[0] != "."]
+        yield from (Path(folder, name) for name in files)
+
+
+def resolves(target, anchor):
+    return target.exists() and (not anchor or anchor in anchors(target))
+
+
+class Links(unittest.TestCase):
+    def test_every_link_of_the_tree_resolves(self):
+        broken = [f"{page.relative_to(TREE)}: {path}#{anchor}" for page in files_of_the_tree() if page.suffix == ".md"
+                  for path, anchor in links(page) if not resolves(page.parent / path if path else page, anchor)]
+        self.assertEqual(broken, [], "\n".join(broken))
+
+    def test_every_page_that_a_source_or_a_message_names_exists(self):
+        broken = [f"{file.relative_to(TREE)}: {path}#{anchor}" for file in files_of_the_tree()
+                  for path, anchor in re.findall(r"(?<![\w.-])(docs/[\w/-]+\.\w+)#?([\w-]*)",
+                                                 file.read_text(errors="replace"))
+                  if not resolves(TREE / path, anchor)]
+        self.assertEqual(broken, [], "\n".join(broken))
+
+    def test_the_readme_lists_every_page(self):
+        listed = re.findall(r"\]\((docs/.*?)\)", PAGES[0].read_text().partition("\n## Manual\n")[2])
+        self.assertCountEqual(listed, [f"docs/{page.name}" for page in PAGES[1:]])
+
+    def test_every_picture_is_shown_and_described(self):
+        shown = {(page.parent / path).resolve(): description for page in PAGES
+                 for description, path in re.findall(r"!\[([^]]*)\]\(([^)]*)\)", prose(page))}
+        self.assertEqual(set(shown), set(TREE.resolve().glob("docs/pictures/*")))
+        for picture, description in shown.items():
+            with self.subTest(picture.name):
+                self.assertGreater(len(description.split()), 3)
+                if picture.suffix == ".svg":
+                    self.assertIsNotNone(ElementTree.parse(picture).find("{*}title"))
+                else:
+                    self.assertEqual(picture.read_bytes()[:4], b"\x89PNG")
+
+
+class Text(unittest.TestCase):
+    def test_the_manual_is_short(self):
+        words = {page.name: len(page.read_text().split()) for page in PAGES}
+        del words["notes.md"]  # a generated list, to look codes up
+        self.assertLessEqual(words.pop("README.md"), README_WORDS_MAX)
+        self.assertEqual({name: count for name, count in words.items() if count > PAGE_WORDS_MAX}, {})
+        self.assertLessEqual(sum(words.values()), WORDS_MAX)
+
+    def test_the_definition_of_the_failover_time_is_short(self):
+        definition = (TREE / "docs/failover-time.md").read_text().partition("## Definition")[2].partition("\n## ")[0]
+        self.assertIn(len(definition.split()), range(1, 601))
+
+    def test_no_page_names_a_commit_or_an_older_release(self):
+        for page in PAGES:
+            with self.subTest(page.name):
+                self.assertNotRegex(prose(page), r"\b(?=\w*\d)(?=\w*[a-f])[0-9a-f]{7,8}\b|\b0\.[12]\.0\b")
+
+
+@unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+class Screenshots(unittest.TestCase):
+    def test_the_script_makes_each_of_them(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-manual-")))
+        texts = screenshots.take(folder)
+        self.assertEqual({file.name for file in folder.iterdir()},
+                         {file.name for file in TREE.glob("docs/pictures/*.png")})
+        for text in texts.values():
+            self.assertRegex(text, r"Lost\s+orders: order-")
+
+
+@functools.cache
+def help_of(*command):
+    return subprocess.run([TIDEMARK, "help", *command], capture_output=True, text=True, check=True).stdout
+
+
+def options_in(text):
+    return set(re.findall(r"(?<![\w-])--[a-z][a-z-]*", text)) - {"--help", "--usage", "--version"}
+
+
+def snippets(page):
+    """The page's inline code, and the commands of its shell blocks."""
+    lines = [line for block in blocks(page) if block.language in ("sh", "console")
+             for line in block.text.replace("\\\n", "").splitlines()]
+    return re.findall(r"`([^`]+)`", prose(page)) + [line.removeprefix("$ ").partition(" # ")[0] for line in lines]
+
+
+class Help(unittest.TestCase):
+    commands = set("|".join(re.findall(r"^  ([a-z|]+)", help_of(), re.M)).split("|"))
+    # Commands that have a help of their own under their second word.
+    subcommands = {"home": ["move"], "region": ["forget"], "access": ["check", "watch"], "wait": ["writes"]}
+
+    def options_of(self, command):
+        more = "".join(help_of(command, word) for word in self.subcommands.get(command, ()))
+        return options_in(help_of(command) + more)
+
+    def test_the_table_of_commands_is_that_of_the_help(self):
+        rows = re.findall(r"^\| (`tidemark .*?) \| ", (TREE / "docs/commands.md").read_text(), re.M)
+        self.assertEqual(set(re.findall(r"`tidemark (\w+)", "".join(rows))), self.commands)
+
+    def test_the_table_of_options_is_that_of_up(self):
+        listed = re.findall(r"^\| `(--[a-z-]+)", (TREE / "docs/configuration.md").read_text(), re.M)
+        self.assertCountEqual(listed, self.options_of("up") - {"--json"})
+
+    def test_the_help_describes_each_option(self):
+        """The pages leave the rarer options to the help. A description begins in column 29, or behind the option."""
+        for command in self.commands:
+            text = "".join(help_of(command, *more) for more in [(), *zip(self.subcommands.get(command, ()))])
+            rows = re.findall(r"(?m)^ {2,6}(?:-., )?(--\S+)((?: .*)?(?:\n {29}.*)*)", text)
+            with self.subTest(command):
+                self.assertTrue(rows)
+                self.assertEqual([option for option, description in rows if not description.strip()], [])
+
+    def test_the_manual_names_only_commands_and_options_that_exist(self):
+        known = set().union(*map(self.options_of, self.commands))
+        for page in PAGES:
+            with self.subTest(page.name):
+                calls = "\n".join(snippets(page)).replace("./up --postgresql", "./up").replace("./up", "tidemark up")
+                for command, rest in re.findall(r"(?m)(?:^|\$\(|npx )tidemark ([a-z]+)(.*?)(?: -- | \|+ |;|$)", calls):
+                    self.assertIn(command, self.commands | {"help"})
+                    self.assertEqual(options_in(rest) - self.options_of(command) if "--" in rest else set(), set())
+                # An option on its own is ours, or the page shows it with another program.
+                alone = options_in("\n".join(text for text in snippets(page) if text.startswith("--")))
+                shown = options_in("\n".join(text for text in snippets(page) if not text.startswith("--")))
+                self.assertEqual(alone - known - shown, set())
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,56 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Makes the manual's screenshots from a real failover: the console, and the top of the report.
+
+    TIDEMARK_BUILD=build/release tests/live/harness/screenshots.py docs/pictures
+
+It needs Chromium and boto3. harness/manual_test.py runs it too, so that it keeps working."""
+
+import os
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+from lib.browser import Browser
+from lib.cluster import DEADLINE, EUROPE, ROOT, USA, Cluster, wait_until
+
+CONSOLE_WIDTH, CONSOLE_HEIGHT, REPORT_WIDTH, REPORT_HEIGHT = 1440, 1180, 1100, 500
+
+
+def lose_a_region(cluster: Cluster) -> None:
+    """The example's program writes, and its home Region loses its disk."""
+    cluster.command("tables", "load", f"{ROOT}/chaos/clients/examples/orders.yaml")
+    cluster.command("link", "delay", USA, EUROPE, "500")
+    environment = {**os.environ, "AWS_ENDPOINT_URL_DYNAMODB": cluster.endpoint(), "AWS_ACCESS_KEY_ID": "any",
+                   "AWS_SECRET_ACCESS_KEY": "any"}
+    with subprocess.Popen([sys.executable, f"{ROOT}/chaos/run/example/orders.py"], env=environment,
+                          stdout=subprocess.DEVNULL) as program:
+        wait_until("orders reach the other Region",
+                   lambda: cluster.client(EUROPE).call("Scan", TableName="orders", Select="COUNT")["Count"] > 150)
+        cluster.command("region", "wipe", USA)
+        program.wait(DEADLINE)
+
+
+def take(folder: Path) -> dict[str, str]:
+    """Writes the pictures. Returns the text that each one's page had."""
+    texts = {}
+    with Cluster([USA, EUROPE]) as cluster, Browser() as browser, tempfile.TemporaryDirectory() as scratch:
+        browser.show(CONSOLE_WIDTH)
+        browser.open(cluster.control + "/")
+        lose_a_region(cluster)
+        wait_until("the console's verdict is up to date", lambda: browser.text("#missing-age").startswith("As of"))
+        browser.picture(folder / "console.png", height=CONSOLE_HEIGHT)
+        texts["console.png"] = browser.text("body")
+        cluster.command("report", "--out", f"{scratch}/report.html")
+        browser.show(REPORT_WIDTH)
+        browser.open(f"{scratch}/report.html")
+        browser.picture(folder / "report.png", height=REPORT_HEIGHT)
+        texts["report.png"] = browser.text("body")
+    return texts
+
+
+if __name__ == "__main__":
+    if len(sys.argv) != 2:
+        sys.exit(__doc__)
+    take(Path(sys.argv[1]))

@@ -1,0 +1,246 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""`tidemark drill` and the scenario key `homes`. The log of docs/checkout.py is the judge."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, ROOT, TIDEMARK, Cluster, main
+from lib.drill import json_lines
+
+USA, EUROPE = "us-east-1", "eu-west-1"
+SETTINGS = {"regions": [USA, EUROPE], "durability": "os",
+            "homes": {"orders": {"rules": [f"PK=CUST#eu-*:{EUROPE}", USA], "settle": "1h"}}}
+DRILL = ["drill", "--homes", "homes.yaml", "--lose", EUROPE, "--before", "200ms", "--for", "1500ms", "--after", "10m"]
+# The service ends once its orders have left Europe and come back. Nothing leaves Europe before the loss, so the stray
+# that is made there is on the lost disk only.
+SERVICE = f"""
+import json, subprocess, sys
+sys.path.insert(0, {os.path.join(ROOT, "docs")!r})
+from checkout import *
+def link(verb):
+    subprocess.run([{str(TIDEMARK)!r}, "link", verb, EUROPE, USA], stdout=subprocess.DEVNULL, check=True)
+def order_until(wanted):
+    while next(region for key, region in orders if "eu-" in key) != wanted:
+        time.sleep(0.01)
+create_table()
+link("cut")
+if "sessions" in sys.argv:
+    CLIENTS[EUROPE].create_table(TableName="sessions", KeySchema=[dict(AttributeName="PK", KeyType="HASH")],
+                                 AttributeDefinitions=[dict(AttributeName="PK", AttributeType="S")],
+                                 BillingMode="PAY_PER_REQUEST")
+    CLIENTS[EUROPE].put_item(TableName="sessions", Item=dict(PK=dict(S="session")))
+if "strays" in sys.argv:
+    put("CUST#us-<b>", "eu")
+    put("CUST#eu-stray", "us")
+orders = take_orders(False)
+order_until(USA)
+if "again" in sys.argv:
+    put("CUST#eu-1", "us")
+link("heal")
+order_until(EUROPE)
+pages = CLIENTS[USA].get_paginator("scan").paginate(TableName="orders")
+print(json.dumps([item["PK"]["S"] for page in pages for item in page["Items"]]))
+"""
+PYTHON = [sys.executable, "-B"]
+
+
+class Drills(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-drill-")))
+        self.out = self.folder / "out"
+        (self.folder / "homes.yaml").write_text(json.dumps(SETTINGS))
+        (self.folder / "service.py").write_text(SERVICE)
+
+    def tidemark(self, code, *words):
+        done = subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True, check=False,
+                              timeout=8 * DEADLINE)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        self.assertNotIn("Sanitizer", done.stderr)
+        return done.stdout + done.stderr
+
+    def play(self, code, command, *program):
+        """A recheck must give the same verdict and figures."""
+        printed = self.tidemark(code, *command, "--out", "out", *program)
+        again = self.tidemark(code, "chaos", "recheck", "out", "--out", "again")
+        self.assertIn("\n" + re.match(r"\w+: [\w ]+: ", again)[0], printed)
+        self.told = notes.of_run(self.out)
+        self.assertEqual(notes.of_run(self.folder / "again"), self.told)
+        notes.check_explained(self.told)
+        report = re.search(r"^Failover .*?^report: ", printed, re.M | re.S)
+        if report and command[0] == "drill" and "table_lost" not in notes.codes(self.told):
+            self.assertLessEqual(len(report[0].split()), 130, printed)
+        return printed
+
+    def events(self, kind):
+        return [line for line in json_lines(self.out / "events.ndjson") if line["type"] == kind]
+
+    def scenario(self, **keys):
+        (self.folder / "s.yaml").write_text(json.dumps({
+            "name": "s", "cluster": {"regions": [USA, EUROPE], "durability": "os"}, "phases": [{"for": "100ms"}],
+            **keys}))
+        return "s.yaml"
+
+    def test_a_lost_disk_is_told_as_the_program_saw_it(self):
+        printed = self.play(1, [*DRILL, "--disk"], "--", *PYTHON, "service.py", "strays", "sessions")
+        *writes, kept = json_lines(self.out / "exec.log")
+        figures, homes = self.told["figures"], self.told["homes"]
+        self.assertEqual((figures["strays"], homes["exact"]), (2, True))
+        self.assertEqual(re.findall(r'PutItem {"PK":"(.*)"}  home \S+ written in (\S+)',
+                                    notes.one(self.told, "first_stray")["event"]),
+                         [(writes[0]["key"], writes[0]["region"])])
+        page = (self.out / "report.html").read_text().partition('id="homes"')[2]
+        self.assertRegex(page, f"(?s)CUST#us-&lt;b&gt;.*{EUROPE}.*CUST#eu-stray.*{USA}")
+
+        lost = {write["key"] for write in writes[:-1]} - set(kept)  # the last write may be on its way
+        self.assertIn("CUST#us-<b>", lost)
+        self.assertEqual(set(re.findall('"(CUST#[^"]*)"', (self.out / "lost.ndjson").read_text())), lost)
+        self.assertEqual(figures["rpo_count"], len(lost) + 1)
+        notes.none(self.told, "converged")
+        notes.one(self.told, "table_lost", table="sessions", regions=[EUROPE])
+        notes.one(self.told, "limit_broken", about=["strays"], figure=2)
+
+        away = [write for write in writes[2:] if "eu-" in write["key"] and write["region"] == USA]
+        self.assertEqual(homes["failover"] + homes["settling"], len(away))
+        self.assertIn(homes["home"] - (len(writes) - 2 - len(away)), (0, 1))  # the loss may cut off one answer
+        outage, = self.events("home_outage")
+        down, back = (self.events("run")[0]["began_wall_ms"] / 1e3 + outage[at] / 1e9 for at in ("down_ns", "back_ns"))
+        for since, figure, write in ((down, "takeover", away[0]), (back, "failback", away[-1])):
+            self.assertGreaterEqual(figures[figure], write["sent"] - since - 0.002)  # times are whole milliseconds
+            self.assertLessEqual(figures[figure], max(0, write["done"] - since) + 0.002)
+        wiped = notes.one(self.told, "fault", verb="disk.wipe", regions=[EUROPE])
+        told = (wiped, notes.one(self.told, "takeover", region=USA, home=EUROPE),
+                notes.one(self.told, "back", regions=[EUROPE]), notes.one(self.told, "lost_items", table="orders"))
+        self.assertRegex(" ".join(printed.split()),
+                         "rules.* from homes.yaml .*" + ".*".join(re.escape(note["text"]) for note in told))
+        for figure in "takeover", "failback":
+            self.assertAlmostEqual(notes.one(self.told, "home_times")[figure], figures[figure])
+        self.assertIn("note: --after 10m is shorter than the `settle` of table orders", printed)
+
+    def test_without_a_lost_disk_writes_are_delayed(self):
+        printed = self.play(0, [*DRILL, "--before", "500ms", "--after", "1h"], "--", *PYTHON, "service.py", "again")
+        self.assertNotIn("note: --after", printed)
+        writes = [write for write in json_lines(self.out / "exec.log")[:-1] if "eu-" in write["key"]]
+        places = [write["region"] for write in writes]
+        lost_at = self.events("run")[0]["began_wall_ms"] / 1e3 + notes.one(self.told, "fault")["at_ns"] / 1e9
+        self.assertLessEqual(lost_at, writes[places.index(USA)]["done"] + 0.002)
+        notes.one(self.told, "delayed", count=places.index(USA), home=EUROPE, overwritten=1)
+        self.assertRegex(printed, r"\nFailover .*\. Lost 0 writes\. Overwritten 1\.\n")
+        notes.one(self.told, "unlimited", count=1, limit="--missing 0")
+
+    def test_missing_limits_overwritten_writes_too(self):
+        words = [*DRILL, "--before", "500ms", "--after", "1h", "--m", "observe", "--rpo", "0", "--missing", "0"]
+        self.play(1, words, "--", *PYTHON, "service.py", "again")
+        notes.one(self.told, "limit_kept", label="--rpo 0")
+        notes.one(self.told, "limit_broken", label="--missing 0", figure=1)
+
+    def test_a_correct_program_passes_the_printed_scenario(self):
+        limits = ["--rpo", "9999", "--failover", "5m", "--takeover", "5m", "--failback", "5m"]
+        text = self.tidemark(0, *DRILL, "--disk", *limits, "--print", "--", *PYTHON, "service.py")
+        self.assertEqual(set(json.loads(text)["expect"]), {"strays", "rpo_count", "failover", "takeover", "failback"})
+        (self.folder / "s.yaml").write_text(text)
+        self.play(0, ["chaos", "run", "s.yaml"])
+        notes.one(self.told, "passed", count=5)
+        notes.one(self.told, "home_counts", strays=0)
+        times = notes.one(self.told, "home_times", returned=True)
+        self.assertGreaterEqual(min(times["takeover"], times["failback"]), 0)
+
+    def test_words_stay_text_and_a_drill_without_a_write_of_the_home_is_unknown(self):
+        words = ["$(false); `x`", "\"]}, 'a': #", "null", "--disk", "--", "\\n \u00e9\u2028\U0001f30a"]
+        (self.folder / "idle.py").write_text(
+            SERVICE.partition('link("cut")')[0] + 'put("CUST#us-1", "us"); print(json.dumps(sys.argv[1:]))')
+        self.play(3, DRILL, "--", *PYTHON, "idle.py", *words)
+        notes.one(self.told, "no_home_write", regions=[EUROPE])
+        self.assertNotIn("no replica", notes.one(self.told, "check_unknown", check="homes")["finding"])
+        self.assertEqual(json_lines(self.out / "exec.log")[-1], words)
+        self.assertEqual(self.events("fault"), [])
+
+    def test_a_table_without_a_replica_in_the_home_is_named(self):
+        (self.folder / "alone.py").write_text(SERVICE.partition("create_table()")[0] + """
+CLIENTS[USA].create_table(TableName="orders", KeySchema=[dict(AttributeName="PK", KeyType="HASH")],
+                          AttributeDefinitions=[dict(AttributeName="PK", AttributeType="S")],
+                          BillingMode="PAY_PER_REQUEST")
+put("CUST#eu-1", "us")""")
+        self.play(3, DRILL, "--", *PYTHON, "alone.py")
+        self.assertIn(f"table orders has no replica in {EUROPE}",
+                      notes.one(self.told, "check_unknown", check="homes")["finding"])
+
+    def test_a_late_stray_makes_the_failback_a_range(self):
+        (self.folder / "late.py").write_text(SERVICE.replace(
+            "order_until(EUROPE)", 'order_until(EUROPE); time.sleep(0.05); put("CUST#eu-late", "us")'))
+        self.play(0, DRILL, "--", *PYTHON, "late.py")
+        notes.one(self.told, "takeover", region=USA, home=EUROPE)
+        self.assertIn("at_least", notes.one(self.told, "home_times")["failback"])
+        self.assertEqual(notes.doubts(self.told, "failback"), ["no_failback"])
+
+    def test_counts_of_a_disk_that_was_lost_twice_are_bounds(self):
+        wipe = {"for": "500ms", "faults": [{"at": "0s", "do": "disk.wipe", "region": EUROPE}]}
+        heal = {"do": "heal-all", "until": {"converged": True}}
+        file = self.scenario(homes={"tidemark-chaos": {"rules": [USA]}}, expect={"strays": 0},
+                             workload={"kind": "ycsb-a", "rate": "100/s", "writers": [USA]},
+                             phases=[{"until": {"homes_written": [USA]}}, *[wipe, heal] * 2])
+        self.play(3, ["chaos", "run", file])
+        notes.one(self.told, "home_counts_missing", regions=[EUROPE])
+        self.assertEqual((self.told["figures"]["strays"], self.told["bounds"]["strays"]),
+                         (None, {"at_least": 0, "at_most": None}))
+
+    def test_strays_are_the_misrouted_writes_of_the_history(self):
+        workload = {"kind": "swap-register", "rate": "400/s", "timeout": "1m", "route": "home", "misroute": "20%"}
+        phases = [{"for": "500ms", "until": {"homes_written": [USA, EUROPE]}}]
+        self.play(0, ["chaos", "run", self.scenario(workload=workload, phases=phases)])
+        wrong = [op["region"] != (USA, EUROPE)[op["key"] % 2]
+                 for op in json_lines(self.out / "history.ndjson.gz") if "written" in op]
+        self.assertEqual((self.told["figures"]["strays"], self.told["homes"]["home"]),
+                         (wrong.count(True), wrong.count(False)))
+
+    def test_a_run_that_judged_no_write_is_unknown(self):
+        file = self.scenario(homes=SETTINGS["homes"], workload={"kind": "ycsb-a", "rate": "100/s"})
+        self.play(3, ["chaos", "run", file])
+        self.assertEqual(notes.doubts(self.told, "strays"), ["no_home_write"])
+        self.assertIsNone(self.told["figures"]["strays"])
+
+    def test_settings_come_from_a_running_cluster(self):
+        with Cluster((USA, EUROPE)) as cluster:
+            words = ["drill", "--control", cluster.control, "--lose", EUROPE, "--for", "1s", "--print", "--", "true"]
+            cluster.command("home", "orders", USA)
+            self.assertIn("no rule gives an item its home", self.tidemark(3, *words))
+            cluster.command("home", "orders", "at={region}", "--settle", "2s", "--mode", "reject")
+            cluster.command("link", "delay", USA, EUROPE, "30")
+            scenario = json.loads(self.tidemark(0, *words))
+        self.assertEqual(scenario["homes"], {"orders": {"rules": ["at={region}"], "mode": "reject",
+                                                        "settle": "2000ms"}})
+        self.assertIn('"mode": "forward"', self.tidemark(0, *DRILL, "--mode", "forward", "--print", "--", "true"))
+        self.assertEqual(scenario["cluster"]["links"], {f"{USA}->{EUROPE}": {"delay": "30ms"}})
+        self.assertEqual(scenario["phases"][2]["faults"], [{"at": "0s", "do": "process.kill", "region": EUROPE}])
+
+    def test_refusals(self):
+        homes = {"orders": {"rules": [USA]}}
+        for text, keys in (
+                ("add the key `homes`", {"expect": {"strays": 0}}),
+                ("add the key `homes`", {"phases": [{"until": {"homes_written": [USA]}}]}),
+                ("strong tables", {"homes": homes, "cluster": {"mode": "strong"}, "expect": {"takeover": "<1s"}}),
+                ("needs a program", {"homes": {"orders": {"rules": [USA], "mode": "forward"}}}),
+                ("only writes", {"homes": homes, "expect": {"failback": {"read_eventual": "<1s"}}}),
+                ("rules[0]: its Region is not in", {"homes": {"orders": {"rules": ["us-west-2"]}}}),
+                ("needs `route: home`", {"workload": {"misroute": "1%"}}),
+                ("at least 2 keys", {"workload": {"route": "home", "keys": 1}}),
+                ("makes its own rules", {"workload": {"route": "home"}, "homes": homes}),
+                ("at least one table", {"homes": {}})):
+            self.assertIn(text, self.tidemark(1, "chaos", "check", self.scenario(**keys)))
+        self.tidemark(0, "chaos", "check", self.scenario(homes=homes, expect={"takeover": {USA: "<1s"}}))
+        self.assertIn("homes can't be simulated", self.tidemark(2, "sim", "--scenario", "s.yaml"))
+        for text, words in (("expected tidemark drill", ["true"]), ("not UTF-8", ["--", b"\xff"]),
+                            ("--for: expected a time", ["--for", "5", "--", "true"]),
+                            ("--lose: expected one of", ["--lose", "mars", "--", "true"])):
+            self.assertIn(text, self.tidemark(2, *DRILL, *words))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,72 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Today's build judges the runs that a release has saved: see tests/fixtures. The program of each run printed the
+truth, by its own clock and its own list of orders. Times need only agree with that truth, not with the release."""
+
+import json
+import subprocess
+import tarfile
+import tempfile
+import unittest
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, ROOT, TIDEMARK, USA, main
+
+PASS, WRONG = 0, 1
+TOLERANCE = 0.1
+LOSSES = ("missing", "rpo_count", "rpo_seconds", "rpo_bytes", "rpo_items", "lost_updates", "lost_other", "writes")
+RANGES = ("bounds", "standstill_bounds")  # a figure that has become exact has no bounds
+
+
+def members(value, path=()):
+    """The path of each member, at any depth."""
+    for name, inner in value.items():
+        yield (*path, name)
+        if isinstance(inner, dict) and name not in RANGES:
+            yield from members(inner, (*path, name))
+
+
+def lost_writes(run):
+    rows = map(json.loads, (run / "lost.ndjson").read_text().splitlines())
+    return sorted((row["key"]["id"]["S"], row["region"], row["why"], row["doubtful"]) for row in rows)
+
+
+class Release030(unittest.TestCase):
+    def check_time(self, report, name, truth):
+        """The figure is near the truth. Or its bounds hold the truth, and one of them is near."""
+        figure = report["figures"][name]
+        bounds = [figure] if figure is not None else [report["bounds"][name][end] for end in ("at_least", "at_most")]
+        self.assertNotIn(None, bounds, name)
+        self.assertLessEqual(bounds[0], truth * (1 + TOLERANCE), name)
+        self.assertGreaterEqual(bounds[-1], truth * (1 - TOLERANCE), name)
+        self.assertLessEqual(min(abs(bound - truth) for bound in bounds), truth * TOLERANCE, name)
+
+    def recheck(self, name, code, lost):
+        place = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with tarfile.open(Path(ROOT, "tests", "fixtures", "runs-0.3.0", f"{name}.tar.xz")) as archive:
+            archive.extractall(place)
+        done = subprocess.run([TIDEMARK, "chaos", "recheck", "run", "--out", "again"], cwd=place, text=True,
+                              capture_output=True, timeout=DEADLINE, check=False)
+        self.assertEqual(done.returncode, code, done)
+        truth, saved, report = (json.loads((place / path).read_text())
+                                for path in ("run/exec.log", "run/figures.json", "again/figures.json"))
+        notes.check_explained(report)
+        self.assertEqual(set(members(saved)) - set(members(report)), set())
+        self.assertEqual((report["figures"]["missing"], report["figures"]["writes"]), (lost, truth["writes"]))
+        for figure in LOSSES:
+            self.assertEqual(report["figures"][figure], saved["figures"][figure], figure)
+        self.assertEqual(lost_writes(place / "again"),
+                         sorted((key, USA, "lost_with_disk", False) for key in truth["lost"]))
+        self.check_time(report, "failover", truth["failover"])
+        self.check_time(report, "rto", truth["outage"])
+
+    def test_a_killed_region_that_lost_writes(self):
+        self.recheck("kill", WRONG, lost=16)
+
+    def test_a_disabled_key(self):
+        self.recheck("key", PASS, lost=0)
+
+
+if __name__ == "__main__":
+    main()

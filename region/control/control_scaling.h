@@ -2,8 +2,8 @@
 #ifndef REGION_CONTROL_SCALING_H
 #define REGION_CONTROL_SCALING_H
 
-/* Auto scaling's functions of OP_CONTROL_MAP. Targets and policies are stored and shown; nothing
- * scales.
+/* Auto scaling's functions of OP_CONTROL_MAP. A Region stores and shows targets and policies.
+ * The harness reads them and changes the units (chaos/aws/scaling/).
  *
  * A target is a register of its table (region/table/registers.h), so it goes with the table. All
  * members of a global table share the targets for writes. A new replica inherits the targets for

@@ -37,8 +37,8 @@ static bool has_applied_all(const struct risk *risk, uint16_t other)
 static uint64_t count_strong(const struct risk *risk, bool intact)
 {
     uint64_t readable = risk->whole & ~risk->keyless;
-    bool safe =
-        (intact && risk->keyless == 0) || __builtin_popcountll(readable) == CONSENSUS_MEMBERS - 1;
+    bool both_others_readable = __builtin_popcountll(readable) == CONSENSUS_MEMBERS - 1;
+    bool safe = (intact && risk->keyless == 0) || both_others_readable;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
         safe |= readable >> id & 1 && has_applied_all(risk, id);
     return safe ? 0 : UNKNOWN;
@@ -61,7 +61,9 @@ static uint64_t count_eventual(const struct risk *risk)
 }
 
 /* A write carries the data of those that it was written over. It may have come to a third Region
- * without them. The logs do not show that once a Region on its way has been wiped. */
+ * without them. The logs do not show that once a Region on its way has been wiped. Say A's write
+ * reaches only B, and B writes over it. B's write reaches C, and B is wiped. C's log lacks A's
+ * write, though C's item has its data. */
 static bool may_be_carried(const struct risk *risk, uint64_t wiped)
 {
     int writers = 0, lost = __builtin_popcountll(risk->others & wiped);
@@ -113,8 +115,9 @@ static json_t *table_json(const struct risk_view *view, const struct positions_t
     const char *kind = copy->strong ? "strong" : risk.others == 0 ? "alone" : "eventual";
     bool estimate = gone != 0 && gone != UNKNOWN && may_be_carried(&risk, view->wiped);
     /* A table that was split off keeps its earlier writes. The logs do not show which. */
-    bool exact = gone == 0 || (gone != UNKNOWN && (risk.unsure | risk.keyless) == 0 && !estimate &&
-                               !positions_has_relative(view->sample, table, POSITIONS_ALL));
+    bool may_be_elsewhere = (risk.unsure | risk.keyless) != 0 || estimate ||
+                            positions_has_relative(view->sample, table, POSITIONS_ALL);
+    bool exact = gone == 0 || (gone != UNKNOWN && !may_be_elsewhere);
     return json_pack("{s:s, s:s, s:o, s:o, s:b, s:o*, s:o*, s:o, s:o}", "table", table->name,
                      "kind", kind, "items", figure(copy->items), "gone", figure(gone), "exact",
                      exact, "estimate", estimate ? json_true() : NULL, "keyless_peer",

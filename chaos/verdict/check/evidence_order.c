@@ -11,6 +11,7 @@
 #include "chaos/verdict/check/evidence.h"
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 
 enum harm { HARMLESS, PERHAPS_HARMFUL, HARMFUL };
 
@@ -49,9 +50,10 @@ static enum harm harm_of_action(const struct versions *versions, struct versions
         return PERHAPS_HARMFUL;
     const struct versions_path *same =
         earlier->paths == 0 ? NULL : find_path(versions->paths[earlier->paths], action);
-    if (earlier->action == HISTORY_ACTION_REPLACES ||
-        (same != NULL && same->method == VERSIONS_REPLACES && !is_nested(*same) &&
-         is_nested(action))) {
+    /* As `SET address = :a` has set the whole map that a later `SET address.city = :c` changes. */
+    bool set_its_parent =
+        same != NULL && same->method == VERSIONS_REPLACES && !is_nested(*same) && is_nested(action);
+    if (earlier->action == HISTORY_ACTION_REPLACES || set_its_parent) {
         if (created) /* the earlier write may have removed just that */
             return earlier->saw == HISTORY_SAW_ABSENT ? HARMLESS : PERHAPS_HARMFUL;
         if (action.method == VERSIONS_ADDS)
@@ -116,6 +118,7 @@ static bool has_created(const struct evidence *evidence, const struct versions_e
 
 static uint32_t place_of(struct evidence_line line, const struct versions_entry *entry)
 {
+    check(line.count > 0);
     uint32_t low = 0, high = line.count - 1;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
@@ -133,6 +136,7 @@ static uint32_t place_of(struct evidence_line line, const struct versions_entry 
 static enum harm harm_of_loss(const struct evidence *evidence, struct evidence_line line,
                               const struct versions_entry *twin, const struct versions_entry *lost)
 {
+    check(!lost->kept && lost->acked != VERSIONS_NO_OP && twin->maker != VERSIONS_NO_OP);
     const struct history_op *acked = &evidence->ops[lost->acked];
     bool one_call = calls_share_id(&evidence->ops[twin->maker], acked);
     enum harm harm =
@@ -203,8 +207,18 @@ static bool may_have_left(const struct evidence *evidence, struct late late, uin
            late.end_ns < at_ns + CALLS_OVERLAP_NS;
 }
 
+/* Whether that version was acknowledged before the client of the late request gave it up. */
+static bool precedes(const struct evidence *evidence, const struct versions_entry *entry,
+                     struct late late)
+{
+    const struct history_op *acked = &evidence->ops[entry->acked];
+    return entry->acked == entry->maker && acked->return_ns <= late.end_ns &&
+           !may_have_left(evidence, late, acked->invoke_ns);
+}
+
 static void strike(struct evidence *evidence, struct late late, const struct versions_entry *entry)
 {
+    check(entry->kept && entry->acked != VERSIONS_NO_OP && late.entry->maker != VERSIONS_NO_OP);
     struct evidence_mark *mark = evidence_mark_of(evidence, entry);
     uint64_t began_ns = calls_surely_began_ns(&evidence->calls, entry->acked);
     if (late.end_ns >= began_ns && !may_have_left(evidence, late, began_ns))
@@ -252,9 +266,7 @@ static void mark_late(struct evidence *evidence, struct evidence_line line, stru
         }
         for (size_t i = count; i-- > 0 && entry->acked != VERSIONS_NO_OP && !mark->undone;) {
             strike(evidence, lates[i], entry);
-            if (entry->acked == entry->maker &&
-                evidence->ops[entry->acked].return_ns <= lates[i].end_ns &&
-                !may_have_left(evidence, lates[i], evidence->ops[entry->acked].invoke_ns))
+            if (precedes(evidence, entry, lates[i]))
                 lates[i] = lates[--count];
         }
         for (size_t i = 0; i < count && entry->maker != VERSIONS_NO_OP; i++)

@@ -3,8 +3,9 @@
 #define VERDICT_HISTORY_HISTORY_H
 
 /* What the clients saw: one record for each operation that a workload sent. Workloads append,
- * checkers read, the report draws and saves it. It holds nothing that a client could not know, so
- * the same checkers judge the simulator, live clusters and foreign programs.
+ * checkers read, the report draws and saves it. The same checkers judge the simulator, live
+ * clusters and foreign programs. Of a program, the front door adds what the Regions have told it,
+ * such as the version that a write made, and whether a read was stale.
  *
  * An item is named by (table, key), both numbers. Its value is a number too: a write to a register,
  * list or set writes one that no other write of the same table writes ("unique"), and never 0, so
@@ -60,12 +61,12 @@
  *   THROTTLED    ProvisionedThroughputExceededException, ThrottlingException ...  FAILED
  *   REFUSED      no connection was made, or nothing of the request was sent       FAILED
  *   REJECTED     any other answer of status 4xx                                   FAILED
- *   SERVER       any answer of status 5xx                                         INFO, reads
- * FAILED DISCONNECTED the connection broke after something was sent                    INFO, reads
- * FAILED TIMEOUT      no answer in time                                                INFO, reads
- * FAILED UNFINISHED   the run ended first                                              INFO, reads
- * FAILED
- */
+ *   SERVER       any answer of status 5xx                                         INFO
+ *   DISCONNECTED the connection broke after something was sent                    INFO
+ *   TIMEOUT      no answer in time                                                INFO
+ *   UNFINISHED   the run ended first                                              INFO
+ *
+ * A read changes nothing, so it is FAILED for these last four too. */
 #define HISTORY_REASONS(X)                                                                         \
     X(NONE, "none")                                                                                \
     X(CONDITION, "condition")                                                                      \
@@ -182,8 +183,10 @@ static inline uint8_t history_writer(const struct history_op *op)
 }
 
 struct history {
-    struct history_op *ops; /* in order of appending, which is of no meaning */
-    uint64_t *values;       /* of all lists */
+    /* In the order of appending, and not by time. The operations of one request follow each other.
+     */
+    struct history_op *ops;
+    uint64_t *values; /* of all lists */
     uint64_t value_count, value_cap, value_max;
     uint32_t count, cap, count_max;
     uint32_t write_count;            /* of the operations that write, and were OK when appended */

@@ -6,6 +6,7 @@
 
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/array.h"
+#include "conflict/base/check.h"
 
 /* Of two equal waits, one without a doubt is told. Otherwise the earlier one is. */
 static void raise_wait(struct failover_wait *longest, const struct failover_wait *wait)
@@ -88,4 +89,5 @@ void failover_measure(const struct history *history, const struct failover_optio
         retries_measure(&survey);
     if (ret->failures > 0 || (options->program && options->fault_count > 0))
         standstills_measure(&survey);
+    check(ret->time.least.ns <= ret->time.most.ns && ret->bad_writes <= ret->writes);
 }

@@ -6,6 +6,7 @@
 
 #include "chaos/verdict/check/availability/rto.h"
 #include "chaos/verdict/history/items.h"
+#include "conflict/base/check.h"
 
 static uint64_t end_of(const struct takeover_outage *outage)
 {
@@ -80,6 +81,7 @@ struct takeover_times takeover_measure(const struct takeover_counts *counts,
         numbers_raise(&times.last_ns, tally->last_ns);
         numbers_raise(&left_ns, left_by_ns(counts, tally));
     }
+    check(left_ns >= times.last_ns); /* nobody has left a Region before the last write there */
     if (times.first != NULL) {
         uint64_t ns = numbers_since(outage->down_ns, times.first->first_ns);
         times.takeover = (struct takeover_time){true, partial ? 0 : ns, ns};

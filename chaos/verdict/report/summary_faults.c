@@ -70,9 +70,10 @@ static void add_fault(struct summary *summary, const struct outcome_fault *fault
     const struct scenario_verb_info *verb = scenario_verb_info(fault->verb);
     bool alone = fault->verb == VERB_PARTITION && __builtin_popcountll(fault->regions) == 1;
     const struct scenario_phrase *phrase = alone ? &isolated : &verb->phrase;
-    const char *target = scenario_verb_target(fault->verb) == TARGET_LINKS && fault->target != NULL
-                             ? fault->target
-                             : outcome_regions_text(outcome, fault->regions);
+    const char *target = outcome_regions_text(outcome, fault->regions); /* without witnesses */
+    if (fault->target != NULL &&
+        (scenario_verb_target(fault->verb) == TARGET_LINKS || *target == 0))
+        target = fault->target;
     /* The evidence of these is the Region's own account of their effect. */
     bool tells = scenario_verb_has(fault->verb, VERB_STOPS_PART) ||
                  (fault->verb == VERB_KMS_DISABLE && fault->scope == NULL);

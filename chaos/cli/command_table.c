@@ -185,7 +185,7 @@ const struct command command_table[] = {
     {"api fail|throttle R", "make R answer requests with an error",
      "Makes a Region answer requests with an error.\v"
      "throttle with --reason, --index or --key throttles only what these match, and gives AWS's "
-     "reasons. heal ends this command's faults in the Region, or those that match the options.\n\n"
+     "reasons. heal ends all such faults in the Region, or those that match the options.\n\n"
      EXIT_CODES,
      .usage = "fail|throttle|heal REGION", .expected = "api fail|throttle|heal REGION",
      .shared = "control|json|error|operations|percent|table|reason|index|key",

@@ -153,6 +153,7 @@ void fault_end_by(struct fault *fault, const char *command)
 {
     if (fault->active.lasts)
         tell_run(fault, "", command);
+    fault->unlisted = true;
     fault_end(fault);
 }
 

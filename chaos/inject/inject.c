@@ -9,7 +9,6 @@
 #include <stdio.h>
 
 #include "chaos/base/os/handle.h"
-#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "chaos/inject/inject_internal.h"
@@ -291,30 +290,12 @@ void inject_begin_live(struct inject *inject, const struct scenario_fault *spec,
     begin(inject, spec, record, arena, command);
 }
 
-/* Why nothing here can end it; NULL: something can. */
-static const char *why_it_stays(const struct fault *fault)
-{
-    if (!fault->of_command || !fault->active.lasts)
-        return NULL;
-    if (fault->active.spec->verb == VERB_KMS_DISABLE)
-        return "it ends when its keys are usable again, as after `tidemark kms enable`";
-    const struct region_process *region = fault->inject->targets[fault->own.spec.region].region;
-    return fault->verb == &verb_kill && region_is_forgotten(region)
-               ? "its Region was forgotten: `tidemark region restart --empty` starts that"
-               : NULL;
-}
-
-static bool outlasts_healing(const struct fault *fault)
-{
-    return why_it_stays(fault) != NULL ||
-           (fault->of_command && fault->active.lasts && fault->active.spec->verb == VERB_ROUTE_OFF);
-}
-
 void fault_end_others(struct fault *fault)
 {
     for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);) {
         if (!active_fault_ends(&fault->active, &other->active) ||
-            (fault->verb == &verb_heal ? outlasts_healing(other) : why_it_stays(other) != NULL))
+            (fault->verb == &verb_heal ? fault_outlasts_healing(other)
+                                       : fault_why_it_stays(other) != NULL))
             continue;
         if (fault->active.spec->verb == VERB_UNDO)
             fault->active.regions = other->active.regions;
@@ -356,81 +337,6 @@ static void step_fault(struct fault *fault, uint64_t now_ns)
         finish(fault);
 }
 
-/* ---- The list ---- */
-
-static bool is_awaited(const struct fault *fault)
-{
-    enum scenario_verb verb = fault->active.spec->verb;
-    return !fault->of_command ||
-           !(scenario_verb_has(verb, VERB_KILLS) || verb == VERB_KMS_DISABLE ||
-             scenario_verb_target(verb) == TARGET_SERVICE);
-}
-
-uint32_t inject_active(struct inject *inject)
-{
-    uint32_t count = 0;
-    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        count += fault->active.lasts && is_awaited(fault);
-    return count;
-}
-
-struct fault *inject_find(const struct inject *inject, const char *id)
-{
-    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        if (fault->active.lasts && strcmp(fault->active.spec->id, id) == 0)
-            return fault;
-    return NULL;
-}
-
-bool inject_is_ending(const struct inject *inject, const char *id)
-{
-    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        if (!fault->active.lasts && strcmp(fault->active.spec->id, id) == 0)
-            return true;
-    return false;
-}
-
-const char *inject_holder(const struct inject *inject, const struct region_process *region,
-                          const struct region_process *to)
-{
-    const struct command_fault wanted = {.region = region, .to = to};
-    for (struct fault *fault = NULL; inject != NULL && inject_next_fault(inject, &fault);)
-        if (!fault->of_command && fault_is_on_part(fault, &wanted) &&
-            (to != NULL ? fault->verb == &verb_cut
-                        : scenario_verb_target(fault->active.spec->verb) == TARGET_CLIENTS))
-            return fault->active.spec->id;
-    return NULL;
-}
-
-json_t *inject_list(const struct inject *inject)
-{
-    json_t *all = json_array();
-    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
-        const struct outcome_fault *record = fault->record;
-        if (fault->of_command && !fault->active.lasts)
-            continue;
-        size_t at = json_array_size(all); /* a fault that was set anew has moved in the list */
-        while (at > 0 && json_get_whole(json_array_get(all, at - 1), "since_ms") > fault->since_ms)
-            at--;
-        json_array_insert_new(all, at,
-                              json_pack("{s:s, s:s, s:s, s:I, s:s, s:s*, s:s*}", "id", record->id,
-                                        "verb", scenario_verb_info(record->verb)->name, "target",
-                                        record->target, "since_ms", (json_int_t)fault->since_ms,
-                                        "evidence", record->evidence, "command", fault->command,
-                                        "scope", outcome_fault_scope(record)));
-    }
-    return all;
-}
-
-const char *inject_undo(struct inject *inject, const char *id, const char *command)
-{
-    struct fault *fault = inject_find(inject, id);
-    const char *refusal = fault == NULL ? NULL : why_it_stays(fault);
-    if (fault != NULL && refusal == NULL)
-        fault_end_by(fault, command);
-    return refusal;
-}
-
 void inject_serves(struct inject *inject, uint8_t region)
 {
     fault_target_serves(fault_target(inject, region));
@@ -444,7 +350,7 @@ static bool heal_commands(struct inject *inject)
     struct outcome *outcome = inject->config.outcome;
     bool whole = true;
     for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
-        if (outlasts_healing(fault))
+        if (fault_outlasts_healing(fault))
             continue;
         whole = false;
         if (!fault->active.lasts || (!fault->of_command && fault->command == NULL))

@@ -81,8 +81,8 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
 void inject_serves(struct inject *inject, uint8_t region);
 /* The manager of the Region's PostgreSQL servers has carried out an order. */
 void inject_hear_store(struct inject *inject, uint8_t region, const struct pg_report *report);
-/* How many hold. A run does not wait for those that a command has begun on a process, on the user's
- * service or on a key, so these are left out. */
+/* How many hold. A run does not wait for a command's kill, delay of a link, disabled key or fault
+ * of the user's service, so these are left out. */
 uint32_t inject_active(struct inject *inject);
 /* Those of them that have the verb `request`, and so do nothing once the program has ended. */
 uint32_t inject_active_requests(const struct inject *inject);

@@ -46,7 +46,8 @@ struct fault {
     char *command;                /* that has begun it; NULL: none has */
     struct outcome_fault *logged; /* fault_log.c's copy of `record`; NULL: it has none */
     bool has_long_evidence;       /* that copy tells no further change */
-    bool of_command;              /* no verb has begun it, and its pointers lead into `own` */
+    bool unlisted;   /* a command has ended it, and has answered before its parts were checked */
+    bool of_command; /* no verb has begun it, and its pointers lead into `own` */
     struct {
         struct scenario_fault spec;
         struct outcome_fault record;
@@ -191,6 +192,10 @@ void fault_note(struct fault *fault, const char *format, ...) __attribute__((for
 bool inject_next_fault(const struct inject *inject, struct fault **fault);
 bool fault_next_target(const struct fault *fault, struct fault_target **target);
 
+/* inject_list.c. Why nothing but a change of the cluster can end it; NULL: anything can. */
+const char *fault_why_it_stays(const struct fault *fault);
+bool fault_outlasts_healing(const struct fault *fault);
+
 /* outage.c: true before the fault takes effect, false once it has none any more. */
 void fault_set_outage(struct fault *fault, bool holds);
 
@@ -228,6 +233,8 @@ void fault_target_ask(struct fault_target *target, struct fault *fault);
 struct scenario_link inject_usual_shape(const struct inject *inject,
                                         const struct cluster_link *link);
 void inject_shape_link(struct inject *inject, struct cluster_link *link);
+/* One that is no part of its shape; NULL: it has none. */
+struct toxic *link_find_added_toxic(const struct cluster_link *link);
 /* Gives each link its usual shape, and takes all other toxics away. */
 void inject_clean_links(struct inject *inject);
 bool toxic_is_of_verb(const struct toxic *toxic);

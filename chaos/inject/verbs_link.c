@@ -51,14 +51,21 @@ void inject_shape_link(struct inject *inject, struct cluster_link *link)
     link_shape(link, shape.delay_ns, shape.jitter_ns, (enum delay_distribution)shape.distribution);
 }
 
+struct toxic *link_find_added_toxic(const struct cluster_link *link)
+{
+    for (int stream = TOXIC_UPSTREAM; stream <= TOXIC_DOWNSTREAM; stream++)
+        list_each_of(struct toxic, toxic, &link->proxy->toxics[stream])
+            if (strcmp(toxic->name, LINK_DELAY_TOXIC) != 0 &&
+                strcmp(toxic->name, LINK_LIMIT_TOXIC) != 0)
+                return toxic;
+    return NULL;
+}
+
 void inject_clean_links(struct inject *inject)
 {
     cluster_each_link(link, inject->config.cluster) {
-        for (int stream = TOXIC_UPSTREAM; stream <= TOXIC_DOWNSTREAM; stream++)
-            list_each_of(struct toxic, toxic, &link->proxy->toxics[stream])
-                if (strcmp(toxic->name, LINK_DELAY_TOXIC) != 0 &&
-                    strcmp(toxic->name, LINK_LIMIT_TOXIC) != 0)
-                    proxy_remove_toxic(link->proxy, toxic);
+        for (struct toxic *toxic; (toxic = link_find_added_toxic(link)) != NULL;)
+            proxy_remove_toxic(link->proxy, toxic);
         inject_shape_link(inject, link);
         link_limit(link, inject_usual_shape(inject, link).rate_bytes);
     }

@@ -129,15 +129,12 @@ class Harness(Orders):
     def test_heal_and_reset_end_the_command(self):
         self.check_ends(lambda: self.run_command("read", "delay", USA, "1h"))
 
-    def test_the_command_and_the_fault_exclude_each_other(self):
-        control = f"--control={self.cluster.control}"
+    def test_the_command_ends_the_fault_of_the_verb_too(self):
         self.assertEqual(self.run_command("read", "delay", USA, "2s"),
                          f"{USA}: 100% of eventually consistent reads lag by 2000 ms\n")
-        self.assertIn("tidemark read delay",
-                      self.tidemark(1, "fault", "read.delay", f"region={USA}", "delay=1s", control))
+        self.delay()
         self.run_command("read", "delay", USA, "0")
-        self.assertEqual(self.count_stale(1), 0)
-        self.assertIn(self.delay(), self.tidemark(1, "read", "delay", USA, "0", control))
+        self.assertEqual((self.count_stale(1), self.run_command("fault", "list")), (0, ""))
 
     def test_tidemark_itself_reads_the_present(self):
         self.cluster.make_global("orders", create=False)

@@ -10,6 +10,7 @@ import unittest
 from collections import namedtuple
 from concurrent.futures import ThreadPoolExecutor
 
+from lib import notes
 from lib.cluster import EUROPE, REGIONS, ROOT, USA, ApiError, Cluster, ClusterTest, main, wait_until
 
 sys.path.insert(0, f"{ROOT}/chaos/clients/python")
@@ -201,6 +202,17 @@ class Mixing(ClusterTest):
         wait_until("two are left", lambda: len(listed(self.helper)) == 2)
         self.assertEqual([fault["verb"] for fault in listed(self.helper)], ["index.delay", "link.delay"])
 
+    def test_a_fault_is_not_listed_once_its_ending_command_has_answered(self):
+        self.helper.fault("process.kill", region=USA)
+        self.helper.restart(USA)
+        self.assertEqual(ids(self.helper), [])
+
+    def test_the_report_names_a_witness(self):
+        with Cluster((USA, EUROPE), witnesses=(THIRD,)) as cluster:
+            helper = tidemark.attach(cluster.control)
+            helper.kill(THIRD)
+            self.assertIn(THIRD, notes.one(helper.report().answer, "fault", verb="process.kill")["what"])
+
     def test_rejoin_ends_only_a_partition_of_that_region(self):
         self.helper.fault("partition", shape="one", region=USA)
         self.helper.isolate(USA)
@@ -230,7 +242,7 @@ class Mixing(ClusterTest):
         name = f"command:api.error:{USA}"
         self.assertEqual(ids(self.helper)[1:], [name, f"{name}:2"])
         self.cluster.command("api", "heal", USA, "--operations", "Scan")
-        wait_until("one is left", lambda: ids(self.helper) == [name])
+        self.assertEqual(ids(self.helper), [name])
         self.cluster.command("fault", "end", name)
         self.assertNotIn("api_faults", self.region())
 

@@ -110,6 +110,8 @@ function(tm_library name)
   add_library(${name} STATIC ${sources})
   if(TIDEMARK_OPTIMIZED AND NOT name IN_LIST TIDEMARK_OPTIMIZED)
     target_compile_options(${name} PRIVATE -O0)
+    list(FILTER sources INCLUDE REGEX "^region/api/json/") # these read every byte of every request
+    set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O1)
   endif()
   target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/proto)
   foreach(link ${ARG_LINKS})

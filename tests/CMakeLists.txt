@@ -2,7 +2,7 @@
 # that path from <folder> on, and its target has dots for the slashes. It links the library of its folder, and those of
 # the headers that it includes.
 
-# Appends to `libraries` those that a test's file needs, also through the files of tests/lib/ that it includes.
+# Appends to `libraries` those that a test's file needs, also through the headers of tests/lib/ that it includes.
 function(find_libraries file)
   get_property(known GLOBAL PROPERTY libraries_of_${file} SET)
   if(NOT known)
@@ -15,12 +15,9 @@ function(find_libraries file)
         get_filename_component(folder ${header} DIRECTORY)
         get_property(library GLOBAL PROPERTY library_of_${folder})
         list(APPEND libraries ${library})
-        string(REGEX REPLACE "h$" "c" source ${header})
-        foreach(part ${header} ${source})
-          if(part MATCHES "^tests/lib/" AND EXISTS ${CMAKE_SOURCE_DIR}/${part})
-            find_libraries(${part})
-          endif()
-        endforeach()
+        if(header MATCHES "^tests/lib/")
+          find_libraries(${header})
+        endif()
       endforeach()
       list(REMOVE_DUPLICATES libraries)
       set_property(GLOBAL PROPERTY libraries_of_${file} ${libraries})
@@ -59,9 +56,25 @@ add_subdirectory(sim)
 # A test's own code runs for a moment, and builds much faster without optimization.
 add_compile_options(-O0)
 
-# A test takes only what it uses of this archive, so the archive links nothing itself.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS lib/*.c)
-add_library(testlib STATIC ${sources})
+# Each folder of lib/ that has C files is a library, which a test gets by including its headers.
+file(GLOB_RECURSE helpers CONFIGURE_DEPENDS RELATIVE ${CMAKE_SOURCE_DIR} lib/*.c)
+foreach(source ${helpers})
+  get_filename_component(folder ${source} DIRECTORY)
+  string(REPLACE / . target ${folder})
+  if(NOT TARGET ${target})
+    add_library(${target} STATIC)
+    set_property(GLOBAL PROPERTY library_of_${folder} ${target})
+  endif()
+  target_sources(${target} PRIVATE ${CMAKE_SOURCE_DIR}/${source})
+endforeach()
+foreach(source ${helpers})
+  get_filename_component(folder ${source} DIRECTORY)
+  string(REPLACE / . target ${folder})
+  set(libraries)
+  find_libraries(${source})
+  list(REMOVE_ITEM libraries ${target})
+  target_link_libraries(${target} PUBLIC ${libraries} ${CMOCKA})
+endforeach()
 
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit unit/*)
 foreach(path ${unit_tests})
@@ -76,7 +89,7 @@ foreach(path ${unit_tests})
   find_libraries(tests/unit/${path})
   add_executable(${target} unit/${path})
   set_target_properties(${target} PROPERTIES OUTPUT_NAME ${stem} RUNTIME_OUTPUT_DIRECTORY unit/${folder})
-  target_link_libraries(${target} testlib ${libraries} ${CMOCKA})
+  target_link_libraries(${target} ${libraries} ${CMOCKA})
   add_test(NAME ${folder}/${stem} COMMAND ${target} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(${folder}/${stem} PROPERTIES LABELS unit TIMEOUT 300
     ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
@@ -131,7 +144,7 @@ foreach(source ${fuzz_targets})
   endif()
   set_tests_properties(${stem} PROPERTIES LABELS fuzz TIMEOUT 300)
   add_dependencies(check_programs ${stem})
-  list(REMOVE_ITEM libraries base)
+  list(FILTER libraries EXCLUDE REGEX "^(base$|tests)")
   foreach(room ${libraries})
     add_to_room(${room} ${stem} ${stem} ${source})
   endforeach()
@@ -152,7 +165,7 @@ function(add_live_helper name) # and its libraries
   target_link_libraries(${name} ${ARGN})
   add_dependencies(check_programs ${name})
 endfunction()
-add_live_helper(report_pages_main testlib report ${CMOCKA}) # reports of made-up runs, for verdicts/report_files_test.py
+add_live_helper(report_pages_main tests.lib.report) # reports of made-up runs, for verdicts/report_files_test.py
 add_live_helper(linear_main check) # judges the histories of strong tables
 add_live_helper(opinion_main workload) # the built-in workloads as clients of a front door, for verdicts/two_judges_test.py
 add_live_helper(played_main simulate) # the answers of a simulated scenario, for faults/overlap_test.py

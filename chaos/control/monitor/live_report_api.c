@@ -127,7 +127,7 @@ static bool read_limit(struct control_request *request, enum scenario_metric met
                               is_time ? "a time such as 5s or 500ms" : "a whole number");
     job->limit_texts[metric] = text_phrase("%s <=%.*s", info->name, (int)value.len, value.at);
     job->limits[job->limit_count++] = (struct scenario_expect){
-        metric, .region = SCENARIO_REGION_ALL, .comparison = SCENARIO_AT_MOST,
+        (uint8_t)metric, .region = SCENARIO_REGION_ALL, .comparison = SCENARIO_AT_MOST,
         .limit = (double)most, .text = job->limit_texts[metric].text};
     return true;
 }

@@ -333,7 +333,7 @@ static void programs_directory(char ret[4096])
     ssize_t len = readlink("/proc/self/exe", ret, 4000);
     check(len > 0);
     ret[len] = 0;
-    snprintf(strrchr(ret, '/') + 1, 4, "../");
+    snprintf(strrchr(ret, '/') + 1, 16, "../../../../"); /* from tests/unit/chaos/inject/ */
 }
 
 void grounds_open(struct grounds *grounds, const char *text, bool strong)

@@ -156,8 +156,8 @@ class Cli(Transactions):
         self.aws(USA, "transact-write-items", transact_items=[self.put(pk="a", v=1), self.put(pk="b", v=1)])
         check = {"ConditionCheck": {"TableName": self.table, "Key": item(pk="a"),
                                     "ConditionExpression": "attribute_not_exists(pk)"}}
-        with self.assertRaisesRegex(aws_cli_test.CommandFailed, r"TransactionCanceledException.*"
-                                                            r"\[None, ConditionalCheckFailed\]"):
+        with self.assertRaisesRegex(aws_cli_test.CommandFailed,
+                                    r"TransactionCanceledException.*\[None, ConditionalCheckFailed\]"):
             self.aws(USA, "transact-write-items", transact_items=[self.put(pk="c", v=1), check])
         for region in (USA, EUROPE):
             wait_until(f"{region} has both", lambda: self.aws(

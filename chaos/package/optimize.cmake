@@ -41,7 +41,7 @@ foreach(target ${targets})
 endforeach()
 
 # Parsing these headers takes a fifth of the time of a file in the harness.
-foreach(target live control run inject cli)
+foreach(target cluster control run inject cli)
   target_precompile_headers(${target} PRIVATE <argp.h> <inttypes.h> <jansson.h> <stdio.h> <stdlib.h> <string.h> <uv.h>)
 endforeach()
 

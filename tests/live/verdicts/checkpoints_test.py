@@ -161,6 +161,7 @@ class Comparison:
         low, high = (math.inf if time == "never" else time for time in (
             (told, told) if told is not None else (bounds.get("at_least") or 0, bounds.get("at_most") or "never")))
         details = f"told {low} to {high}, true {watch.least:.3f} to {watch.most:.3f}"
+        details += f", from {report['failover_from']} to {report['failover_to']}"
         self.require(watch.least <= high, "failover is too short", details)
         self.require(low <= watch.most, "failover is too long", details)
         self.answers.append(("failover", told is not None or bool(bounds and watch.was_idle)))

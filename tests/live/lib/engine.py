@@ -25,7 +25,7 @@ def leveldb_only(reason):
 
 @functools.cache
 def _started():
-    import postgresql  # it imports cluster.py, which imports this file
+    from lib import postgresql  # it imports cluster.py, which imports this file
     return postgresql.Servers(settings={"max_connections": 300, "shared_buffers": "64MB"}).start()
 
 

@@ -126,8 +126,11 @@ static void add_untested(struct summary *summary)
     memset(first_ns, 0xff, sizeof(first_ns));
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
-        if (op->outcome == HISTORY_OK && history_kind_writes(op->kind))
-            numbers_lower(&first_ns[history_writer(op)], op->invoke_ns);
+        if (op->outcome != HISTORY_OK || !history_kind_writes(op->kind))
+            continue;
+        if (history_writer(op) >= SCENARIO_REGIONS_MAX) /* any Region may have taken it */
+            return;
+        numbers_lower(&first_ns[history_writer(op)], op->invoke_ns);
     }
     for (uint32_t i = 0; i < outcome->disk_loss_count; i++) {
         const struct outcome_loss *loss = &outcome->disk_losses[i];

@@ -108,7 +108,7 @@ class Sequences(unittest.TestCase):
                                  fault["target"].startswith(twin.keys.get("region") or twin.keys["from"]))
                         helper.request("DELETE", f"/v1/faults/{name}")
                     states.append(self.settled(cluster, helper))
-                faults = reported(helper)
+                faults = self.settled_report(helper)
                 helper.request("POST", "/v1/heal")
                 results.append((states, faults, state(cluster, helper)))
                 helper.reset()
@@ -125,16 +125,23 @@ class Sequences(unittest.TestCase):
             return seen
         return wait_until("the Regions are as the list says", agrees, poll=0.01)
 
+    def settled_report(self, helper):
+        """A kill that a command has ended lasts in the report until the Region has its settings again."""
+        def agrees():
+            faults = reported(helper)
+            self.assertEqual(sum(lasts for _, _, lasts in faults), len(listed(helper)))
+            return faults
+        return wait_until("the report is as the list says", agrees, poll=0.01)
+
     def test_commands_and_verbs_give_the_same_states_and_reports(self):
         with ThreadPoolExecutor() as pool:
             commands, verbs, mixed = pool.map(self.play, (lambda _: True, lambda _: False, lambda r: r.random() < 0.5))
         self.maxDiff = None
-        for seed, (states, faults, healed) in enumerate(commands):
+        for seed, (_, faults, healed) in enumerate(commands):
             with self.subTest(seed=seed, steps=[(twin.verb, twin.keys, begins) for twin, begins in draw(seed)]):
                 self.assertEqual(verbs[seed], commands[seed])
                 self.assertEqual(mixed[seed], commands[seed])
                 self.assertEqual([verb for verb, _, _ in faults], [twin.verb for twin, begins in draw(seed) if begins])
-                self.assertEqual(sum(lasts for _, _, lasts in faults), len(states[-1]["faults"]))
                 self.assertEqual(healed, commands[0][2])
 
 

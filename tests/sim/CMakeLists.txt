@@ -1,5 +1,5 @@
 # The simulator over seeds, and the same with a deliberate bug each, which it must find. Each test has the label sim.
-# ./check runs those that also have `few_seeds`. ./check deep runs those with `timed` first, as they have deadlines, and
+# ./check runs those that also have `few_seeds`. ./check deep runs those with `timed` at once, as they have deadlines, and
 # the others at the lowest priority.
 set(patience 3600) # seconds for a test at that priority
 function(add_sim_test name label) # and its command

@@ -7,6 +7,7 @@ for luck: a test states what it waits for, and a deadline says how long that may
 cluster stops, no process of it may be left and no sanitizer may have spoken.
 """
 
+import gc
 import http.client
 import itertools
 import json
@@ -33,7 +34,7 @@ BUILD = os.environ.get("TIDEMARK_BUILD", os.path.join(ROOT, "build", "release"))
 TIDEMARK = os.path.abspath(os.path.join(BUILD, "tidemark"))
 try:
     with open(os.path.join(BUILD, "tidemark-region"), "rb") as program:
-        SANITIZED = re.search(rb"__[at]san_init", program.read()) is not None
+        SANITIZED = b"san_init\0" in program.read()  # __asan_init or __tsan_init
 except OSError as missing:
     sys.exit(f"{missing}. Build first (./up does), or set TIDEMARK_BUILD to a build directory.")
 # Deadlines are for a broken program, not for a slow machine: sanitized builds share two cores.
@@ -41,6 +42,7 @@ DEADLINE = float(os.environ.get("TIDEMARK_DEADLINE", "60"))
 USA, EUROPE, JAPAN = "us-east-1", "eu-west-1", "ap-northeast-1"
 REGIONS = (USA, EUROPE, JAPAN)
 inheritance.reset()
+gc.set_threshold(200_000)  # with the default, large answers spend most of their parsing in the collector
 
 
 class ApiError(Exception):

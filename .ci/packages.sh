@@ -5,7 +5,8 @@
 # shellcheck disable=SC2034
 
 library_packages=(libc6-dev libuv1-dev libnghttp2-dev libhttp-parser-dev libprotobuf-c-dev libleveldb-dev libssl-dev
-    libjansson-dev libcyaml-dev libyaml-dev zlib1g-dev libdeflate-dev libzstd-dev uthash-dev libxxhash-dev)
+    libjansson-dev libcyaml-dev libyaml-dev zlib1g-dev libdeflate-dev libzstd-dev libexpat1-dev uthash-dev
+    libxxhash-dev)
 build_packages=(gcc cmake ninja-build pkg-config protobuf-c-compiler "${library_packages[@]}")
 postgresql_packages=(libpq-dev libpq5)
 deb_packages=(dpkg-dev file)

@@ -87,6 +87,7 @@ leveldb/ region/process/store/store_leveldb
 libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
+expat\.h chaos/run/explore/results
 xxhash\.h conflict/base/hash
 jansson region/(api|cloud|process)|chaos/(main|base|scen|tab|verdict/[jr]|expl|work|c[lo]|aws|inje|run|sim/s)
 yaml\.h chaos/base/text/document

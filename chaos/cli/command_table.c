@@ -528,17 +528,17 @@ const struct command command_table[] = {
 
     {"explore ... -- PROGRAM", "find the fault that breaks your test",
      "Runs your test on a cluster of its own, and notes its requests. Then it runs the test again "
-     "and again, each time with a fault at another request, and tells which faults break it.\v"
+     "and again, with a fault at all requests or at one, and tells which faults break it.\v"
      "It takes the options of `tidemark up`. Ports are free ones and the data directory is "
      "temporary, unless the command line names them. The program finds the cluster at "
-     "AWS_ENDPOINT_URL_DYNAMODB.\n\n"
+     "AWS_ENDPOINT_URL_DYNAMODB. A suite with a fixed endpoint needs --port.\n\n"
      "Kinds of faults, by group:\n"
      "  requests  lost-answer, refused, unprocessed, short-page, stale-read\n"
      "  regions   region-outage, region-loss, torn-transaction\n"
      "  all       these, and conflict, late-write, crash\n\n"
-     "Exit code: 0 no finding, 1 a finding, 2 not understood or Tidemark failed, 3 the program "
-     "fails without a fault, sent no request or failed only unsteadily, or the search was stopped "
-     "before a finding.",
+     "Exit code: 0 no finding, 1 a finding, 2 not understood or Tidemark failed, 3 a test "
+     "fails without a fault or only unsteadily, no request came, no story was tried, or the search "
+     "was stopped before a finding.",
      .usage = "-- PROGRAM...", .has_program = true, .has_cluster = true, .offline = true,
      OPTIONS({"faults", "KINDS", "Kinds and groups, with commas between them (default: requests)",
               MEMBER(explore.faults)},
@@ -546,6 +546,12 @@ const struct command command_table[] = {
               "healed", MEMBER(explore.check)},
              {"replay", "STORY", "Run only this story, and show the program's output",
               MEMBER(explore.replay)},
+             {"accept", "FILE", "Findings that do not fail the search; the output has their lines",
+              MEMBER(explore.accept)},
+             {"results", "FILE", "Where your runner writes JUnit's XML or its JSON, so that "
+              "findings name their tests (default: arranged for pytest, Jest, Vitest and Mocha)",
+              MEMBER(explore.results)},
+             {"strict", NULL, "Hazards fail the search too", MEMBER(explore.strict)},
              {"depth", "N", "At most N faults in one run (default: 1)", MEMBER(explore.depth),
               .low = 1, .high = STORY_STEPS_MAX, .initial = 1},
              {"runs", "N", "Try no further story after N runs (default: 1000)",

@@ -197,7 +197,7 @@ void shared_options_add_cluster(struct option_row table[OPTION_ROWS_MAX])
     for (const struct option_row *row = all; row->name != NULL; row++) {
         struct option_row rows[2] = {*row};
         rows->hidden = !option_is_among(
-            row->name, bytes_literal("tables|items|regions|config|service|health|routing"));
+            row->name, bytes_literal("tables|items|regions|port|config|service|health|routing"));
         if (!option_is_among(row->name, bytes_literal("json|detach|with-parent")))
             option_add_rows(table, rows);
     }

@@ -843,7 +843,12 @@ routes:
         runs: {type: integer, minimum: 1, maximum: 1000000, default: 1000, description: The budget of runs.}
         time_ms: {type: integer, minimum: 1, default: 600000, description: The budget of time.}
         shard: {$ref: "#/components/schemas/SearchShard"}
-        replay: {type: string, description: A story. It is then the only run.}
+        replay:
+          type: string
+          description: A story. It is then the only run, unless named tests fail. A run without a fault follows then.
+        accept: {type: string, description: "The text of a file of accepted findings, of at most 256 KiB."}
+        test: {type: string, description: "The test's name for `accept`, if the search runs one test."}
+        strict: {type: boolean, description: A hazard fails the search.}
         restarts:
           type: boolean
           description: The caller can kill the program and start it again. The fault `crash` needs that.
@@ -895,7 +900,7 @@ routes:
         done: {type: boolean, description: "The search is over, and the other members are absent."}
         run: {type: integer, description: "The run's number, from 1."}
         story: {type: string, description: The run's faults. It is empty for a run without a fault.}
-        timeout_ms: {type: integer, description: "How long the run may take, apart from retries of a dead Region."}
+        timeout_ms: {type: integer, description: "How long the run may take, apart from retries."}
     errors:
       409: No search is under way, or the last run has no result yet.
       500: The reset has failed.
@@ -940,6 +945,18 @@ routes:
       properties:
         end: {type: string, enum: [passed, failed, check_failed, timed_out], description: How the run has ended.}
         message: {type: string, description: "The test's own message. The report keeps 2,000 bytes of it."}
+        passed: {type: integer, description: "With `tests`: how many others have passed."}
+        tests:
+          type: array
+          maxItems: 1000
+          description: The tests that have failed, or have passed only on a repeat. Leave it out if they are not known.
+          items:
+            type: object
+            required: [name]
+            properties:
+              name: {type: string, description: It is the same in each run. The report keeps 400 bytes of it.}
+              message: {type: string, description: The test's own message.}
+              timed_out: {type: boolean, description: The runner has ended it. Under a wide story that is no failure.}
     answer: {$ref: "#/components/schemas/SearchProgress"}
     errors:
       409: No run is under way.
@@ -3601,7 +3618,11 @@ components:
         shard: {$ref: "#/components/schemas/SearchShard"}
         replay: {type: [string, "null"], description: "The story, if it was the only run."}
         runs: {type: integer, description: "All runs, with replays and those without a fault."}
+        strict: {type: boolean, description: A hazard fails the search.}
         points: {type: integer, description: The calls that both first runs have made.}
+        unmatched: {type: integer, description: The other calls of the longer of those runs.}
+        unfitted: {type: array, items: {type: string}, description: The kinds that fit no call.}
+        wide: {type: integer, description: The planned wide stories that have run.}
         stories: {type: integer, description: "The stories that were planned, less those that hold a failing one."}
         untried: {type: integer, description: Those of them that did not run or whose call never came.}
         missed: {type: integer, description: Those of `untried` whose call never came.}
@@ -3634,19 +3655,47 @@ components:
         hazards:
           type: array
           items: {$ref: "#/components/schemas/SearchFinding"}
-          description: Runs that passed although a write was repeated, a read was stale or a transaction was torn.
+          description: Runs that passed although a fault left a mark, such as a repeated write or an unread page.
+        failing:
+          type: array
+          items: {$ref: "#/components/schemas/SearchTest"}
+          description: The tests that fail without a fault and are not accepted. The search then cannot pass.
+        accepted:
+          type: array
+          description: What `accept` has matched.
+          items:
+            type: object
+            required: [id, tests]
+            properties:
+              id: {type: string, description: "That of a finding, or `-` for tests that fail without a fault."}
+              tests: {type: array, items: {$ref: "#/components/schemas/SearchTest"}, description: The accepted tests.}
+        accept_unmatched: {type: array, items: {type: string}, description: The lines of `accept` that matched nothing.}
+
+    SearchTest:
+      description: A test that has failed.
+      type: object
+      required: [name, said]
+      properties:
+        name: {type: string, description: Its name for `accept`.}
+        said: {type: string, description: Its own message.}
 
     SearchFinding:
       description: One run of a search, which stands for all with the same kinds of faults at calls of the same shapes.
       type: object
       required: [kind, story, group, text, end, said, remedy, alike, calls, plain]
       properties:
+        id: {type: string, description: "The kinds and shapes. It survives new tests, new keys and another order."}
         kind: {type: string, description: The kind of the story's last fault.}
         story: {type: string, description: The value for `--replay`.}
         group: {type: string, description: It is equal for the same kinds and shapes in every search.}
         text: {type: string, description: What has happened.}
         end: {type: string, enum: [passed, failed, check_failed, timed_out], description: How the run has ended.}
         said: {type: string, description: The test's own message.}
+        tests:
+          type: array
+          items: {$ref: "#/components/schemas/SearchTest"}
+          description: The tests that have failed and are not accepted, if they are known.
+        also_said: {type: array, items: {type: string}, description: Up to five other messages of calls that fail alike.}
         output: {type: string, description: "Of the command: the file with the run's output."}
         remedy: {type: string, description: What usually helps.}
         alike: {type: integer, description: Further calls with the same result. These were not replayed.}

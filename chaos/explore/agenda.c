@@ -35,7 +35,7 @@ static const char *keep_table(struct agenda *agenda, const char *name)
 
 /* By the story's name alone, so that shards agree although their runs differ in order. Shard I of N
  * holds exactly the shards I * J to I * J + J - 1 of N * J. */
-static bool is_of_shard(const struct planner_options *options, const struct story *story)
+bool agenda_is_of_shard(const struct planner_options *options, const struct story *story)
 {
     struct buf name cleanup(buf_deinit) = {0};
     story_write(story, &name);
@@ -47,7 +47,7 @@ static void add_story(struct agenda *agenda, const struct agenda_entry *parent,
 {
     struct agenda_entry entry = {parent->story, rank > parent->rank ? rank : parent->rank};
     entry.story.steps[entry.story.count++] = step;
-    if (entry.story.count == 1 && !is_of_shard(agenda->options, &entry.story))
+    if (entry.story.count == 1 && !agenda_is_of_shard(agenda->options, &entry.story))
         return;
     agenda->added++;
     struct agenda_queue *queue = &agenda->queues[parent->story.count * AGENDA_RANKS + entry.rank];
@@ -113,10 +113,11 @@ void agenda_add(struct agenda *agenda, const struct agenda_entry *parent, const 
             if (((calls[i].fits & kinds) >> kind & 1) == 0)
                 continue;
             uint32_t nth = ++shape->seen[kind];
-            add_variants(agenda, parent, &calls[i], kind,
-                         nth == 1                                ? 0
-                         : nth == 2 || nth == shape->count[kind] ? 1
-                                                                 : 2);
+            bool second = nth == 2 || nth == shape->count[kind];
+            if (kind != REQUEST_REFUSED)
+                add_variants(agenda, parent, &calls[i], kind, nth == 1 ? 0 : second ? 1 : 2);
+            else if (nth == 1)
+                add_variants(agenda, parent, &calls[i], kind, AGENDA_RANKS - 1);
         }
     }
     HASH_CLEAR(hh, shapes);

@@ -5,13 +5,14 @@
 /* Keeps the stories that a search has yet to try, in their order. Shorter stories come first. Among
  * those of one length, each kind meets the first call of each shape that it fits, then the second
  * and the last, and then all others. So a small budget still covers all of a program's code.
+ * `refused` seldom finds anything, so it meets only the first call of each shape, and comes last.
  *
  * The agenda keeps only as many stories of each rank as the budget could run. It counts the others.
  */
 
 #include "chaos/explore/planner.h"
 
-enum { AGENDA_RANKS = 3, AGENDA_QUEUE_MAX = 50000 };
+enum { AGENDA_RANKS = 4, AGENDA_QUEUE_MAX = 50000 };
 
 struct agenda_entry {
     struct story story;
@@ -34,6 +35,7 @@ void agenda_deinit(struct agenda *agenda);
  * step it adds only this shard's. */
 void agenda_add(struct agenda *agenda, const struct agenda_entry *parent, const struct call *calls,
                 uint32_t count);
+bool agenda_is_of_shard(const struct planner_options *options, const struct story *story);
 /* False: none is left. */
 bool agenda_take(struct agenda *agenda, struct agenda_entry *ret);
 

@@ -3,36 +3,38 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 #include "conflict/region_id.h"
+#include "region/item/item.h"
 
 enum { CALLS_BEFORE = 6, CALLS_AFTER = 8 }; /* that a diagram shows around a fault */
 
-#define calls_each(call, trace)                                                                    \
-    for (uint32_t call##_at = 0; call##_at < (trace)->call_count; call##_at++)                     \
-        for (const struct call *call = &(trace)->calls[call##_at]; call != NULL; call = NULL)
+/* The calls that an entry tells. */
+#define told_each(call, trace, only)                                                               \
+    calls_each(call, trace)                                                                        \
+        if (call->struck != NULL && ((only) == NULL || call == (only)))
 
-uint64_t finding_group(const struct trace *trace)
+static uint64_t group_of(const struct trace *trace, const struct call *only)
 {
     uint64_t group = 0;
-    calls_each(call, trace) {
-        if (call->struck == NULL)
-            continue;
+    told_each(call, trace, only) {
         const char *kind = request_fault_info(call->struck->kind)->name;
-        group = XXH3_64bits_withSeed(kind, strlen(kind), group * 31 + call->shape);
+        group = XXH3_64bits_withSeed(kind, strlen(kind), group * 31 + call->numbered_shape);
     }
     return group;
 }
 
 /* Whether the program's own code has repeated the call. It may also mean to make two equal calls,
- * so this run must have more writes of their shape than one without a fault. */
+ * so this run must have more writes of their shape than one without a fault. Among many struck
+ * calls that count shows nothing. */
 static bool is_resent(const struct call *struck, const struct trace *trace,
                       const struct trace *plain)
 {
     int64_t more = 0;
-    if (struck->equal == NULL || struck->tries[1].told)
+    if (struck->equal == NULL || struck->tries[1].told || trace->struck_count > STORY_STEPS_MAX)
         return false;
     calls_each(call, trace)
         more += call->shape == struck->shape && (call->tries[0].wrote || call->tries[1].wrote);
@@ -41,14 +43,29 @@ static bool is_resent(const struct call *struck, const struct trace *trace,
     return more > 0;
 }
 
-bool finding_is_hazard(const struct trace *trace, const struct trace *plain)
+bool finding_is_hazard(const struct call *call, const struct trace *trace,
+                       const struct trace *plain)
 {
-    calls_each(call, trace)
-        if (call->struck != NULL &&
-            (call->repeated || call->stale || is_resent(call, trace, plain) ||
-             call->struck->kind == REQUEST_TORN_TRANSACTION))
-            return true;
-    return false;
+    return call->struck != NULL &&
+           (call->repeated || call->stale || call->unsent > 0 || call->unread ||
+            is_resent(call, trace, plain) || call->struck->kind == REQUEST_TORN_TRANSACTION);
+}
+
+/* The call that shows best what a wide story has done. NULL: it has struck several shapes. */
+static const struct call *choose_example(const struct trace *trace, const struct trace *plain)
+{
+    const struct call *first = NULL, *marked = NULL;
+    calls_each(call, trace) {
+        if (call->struck == NULL)
+            continue;
+        first = first != NULL ? first : call;
+        if (call->shape != first->shape)
+            return NULL;
+        if (marked == NULL &&
+            (finding_is_hazard(call, trace, plain) || call->tries[1].error != call->tries[0].error))
+            marked = call;
+    }
+    return marked != NULL ? marked : first;
 }
 
 bool finding_lacks_retry(const struct trace *trace)
@@ -205,14 +222,12 @@ static const char *remedy_for_stale_read(const struct call *call)
     return tellings[REQUEST_STALE_READ].remedy;
 }
 
-static void tell(const struct trace *trace, const struct trace *plain, struct buf *text,
-                 struct buf *remedies)
+static void tell(const struct trace *trace, const struct trace *plain, const struct call *only,
+                 struct buf *text, struct buf *remedies)
 {
     bool several_regions = has_several_regions(trace);
     const char *last_remedy = NULL;
-    calls_each(call, trace) {
-        if (call->struck == NULL)
-            continue;
+    told_each(call, trace, only) {
         enum request_fault kind = call->struck->kind;
         const char *remedy = tellings[kind].remedy;
         buf_printf(text, "%s%s", text->len > 0 ? " " : "",
@@ -229,6 +244,11 @@ static void tell(const struct trace *trace, const struct trace *plain, struct bu
         else if (kind == REQUEST_STALE_READ)
             remedy = remedy_for_stale_read(call);
         add_sentence(text, call->detail);
+        if (call->unsent > 0)
+            buf_printf(text, " The program never sent %s again.",
+                       text_counted(call->unsent, "key").text);
+        if (call->unread)
+            add_sentence(text, "The program never asked for the next page.");
         if (kind == REQUEST_LATE_WRITE && call->repeated)
             add_sentence(text, "Both tries have changed the item.");
         if (is_resent(call, trace, plain))
@@ -247,6 +267,23 @@ static void tell(const struct trace *trace, const struct trace *plain, struct bu
     }
     if (text->len == 0)
         add_sentence(text, "The run failed before its fault struck.");
+}
+
+void finding_note_causes(const struct trace *trace, json_t *notes)
+{
+    if (trace->requests == 0)
+        json_array_append_new(
+            notes, json_string("No request has reached the cluster. A suite with a fixed endpoint "
+                               "needs --port, such as --port 8000 or --port 4566."));
+    calls_each(call, trace) {
+        if (call->tries[0].error != API_RESOURCE_NOT_FOUND || call->point.table[0] == '#')
+            continue;
+        const char *region = region_id_name(call->point.region);
+        json_array_append_new(notes, json_sprintf("The program did not find the table %s in %s. If "
+                                                  "--tables has that table, give --regions %s.",
+                                                  call->table, region, region));
+        return;
+    }
 }
 
 void finding_note_limits(const struct trace *trace, unsigned kinds, json_t *notes)
@@ -310,13 +347,13 @@ static json_t *describe_call(const struct call *call, uint32_t place)
 }
 
 /* The calls of `shown` at the places around the faults of `trace`. */
-static json_t *describe_calls(const struct trace *shown, const struct trace *trace)
+static json_t *describe_calls(const struct trace *shown, const struct trace *trace,
+                              const struct call *only)
 {
     json_t *calls = json_array();
     uint32_t next = 0;
-    for (uint32_t at = 0; at < trace->call_count; at++) {
-        if (trace->calls[at].struck == NULL)
-            continue;
+    told_each(call, trace, only) {
+        uint32_t at = call_at;
         if (at > CALLS_BEFORE && next < at - CALLS_BEFORE)
             next = at - CALLS_BEFORE;
         for (; next <= at + CALLS_AFTER && next < shown->call_count; next++)
@@ -325,27 +362,66 @@ static json_t *describe_calls(const struct trace *shown, const struct trace *tra
     return calls;
 }
 
-json_t *finding_message(const struct planner_result *result)
+/* ---- Entries ---- */
+
+json_t *finding_message(const char *message)
 {
-    size_t len = strlen(result->message);
-    if (len <= PLANNER_MESSAGE_MAX)
-        return text_json_new(result->message);
-    for (len = PLANNER_MESSAGE_MAX; len > 0 && (result->message[len] & 0xc0) == 0x80;)
-        len--;
-    return json_sprintf("%.*s...", (int)len, result->message);
+    struct bytes kept = utf8_prefix(bytes_text(message), PLANNER_MESSAGE_MAX);
+    return message[kept.len] == 0 ? text_json_new(message)
+                                  : json_sprintf("%.*s...", (int)kept.len, message);
+}
+
+/* A run that has failed before its fault struck is known by its story. */
+static void write_id(const struct story *story, const struct trace *trace, const struct call *only,
+                     struct buf *to)
+{
+    told_each(call, trace, only)
+        story_write_id(call->struck->kind, call->shape, to);
+    if (to->len == 0)
+        story_write(story, to);
 }
 
 json_t *finding_new(const struct story *story, const struct trace *trace, const struct trace *plain,
-                    const struct planner_result *result)
+                    const struct planner_result *result, const struct call *only)
 {
     struct buf name cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
-    struct buf remedy cleanup(buf_deinit) = {0};
+    struct buf remedy cleanup(buf_deinit) = {0}, id cleanup(buf_deinit) = {0};
+    const char *kind = request_fault_info(story->steps[story->count - 1].kind)->name;
+    const struct trace none = {0};
+    uint32_t of_shape = 0;
     story_write(story, &name);
-    tell(trace, plain, &text, &remedy);
-    return json_pack("{s:s, s:s, s:o, s:o, s:s, s:o, s:s, s:i, s:o, s:o}", "kind",
-                     request_fault_info(story->steps[story->count - 1].kind)->name, "story",
-                     buf_text(&name), "group", json_sprintf("%016" PRIx64, finding_group(trace)),
-                     "text", text_json_new(buf_text(&text)), "end", planner_end_name(result->end),
-                     "said", finding_message(result), "remedy", buf_text(&remedy), "alike", 0,
-                     "calls", describe_calls(trace, trace), "plain", describe_calls(plain, trace));
+    if (story->wide && only == NULL)
+        only = choose_example(trace, plain);
+    if (story->wide && only == NULL && trace->struck_count > 0) {
+        buf_printf(&id, "%s@all", kind);
+        buf_printf(&text, "The fault %s struck %s. It is not known which of them matters.", kind,
+                   text_counted(trace->struck_count, "call").text);
+        trace = &none;
+    } else {
+        write_id(story, trace, only, &id);
+        tell(trace, plain, only, &text, &remedy);
+    }
+    calls_each(call, trace)
+        of_shape += only != NULL && call->struck != NULL && call->shape == only->shape;
+    if (of_shape > 1)
+        buf_printf(&text, " The story strikes each call of this shape, and struck %u.", of_shape);
+    return json_pack("{s:s, s:s, s:s, s:o, s:o, s:s, s:o, s:[], s:[], s:s, s:i, s:o, s:o}", "id",
+                     buf_text(&id), "kind", kind, "story", buf_text(&name), "group",
+                     json_sprintf("%016" PRIx64, group_of(trace, only)), "text",
+                     text_json_new(buf_text(&text)), "end", planner_end_name(result->end), "said",
+                     finding_message(result->message), "tests", "also_said", "remedy",
+                     buf_text(&remedy), "alike", 0, "calls", describe_calls(trace, trace, only),
+                     "plain", describe_calls(plain, trace, only));
+}
+
+void finding_set_tests(json_t *finding, json_t *failures)
+{
+    json_t *tests = json_array();
+    json_each_member(name, message, failures)
+        if (*name != 0)
+            json_array_append_new(tests, json_pack("{s:s, s:O}", "name", name, "said", message));
+    json_object_set_new(finding, "tests", tests);
+    json_object_set(finding, "said", json_object_iter_value(json_object_iter(failures)));
+    if (json_has_text(finding, "end", planner_end_name(PLANNER_PASSED))) /* after a repeat */
+        json_object_set_new(finding, "end", json_string(planner_end_name(PLANNER_FAILED)));
 }

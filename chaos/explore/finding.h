@@ -7,18 +7,23 @@
 
 #include "chaos/explore/planner.h"
 
-/* Equal for runs in which the same kinds have struck calls of the same shapes. */
-uint64_t finding_group(const struct trace *trace);
-/* Whether a fault has left a mark that a test should have looked at. */
-bool finding_is_hazard(const struct trace *trace, const struct trace *plain);
-/* `plain` is a run without a fault, and may have no calls. The caller's. */
+/* Whether a fault has left a mark at this call that a test should have looked at. */
+bool finding_is_hazard(const struct call *call, const struct trace *trace,
+                       const struct trace *plain);
+/* `plain` is a run without a fault, and may have no calls. Of a wide story, the entry tells the
+ * call `only`, or one of its own choice if that is NULL. The caller's. */
 json_t *finding_new(const struct story *story, const struct trace *trace, const struct trace *plain,
-                    const struct planner_result *result);
+                    const struct planner_result *result, const struct call *only);
+/* `failures` has the message of each failed test under its name. An empty name is left out. */
+void finding_set_tests(json_t *finding, json_t *failures);
 /* The test's message, cut at PLANNER_MESSAGE_MAX bytes. The caller's. */
-json_t *finding_message(const struct planner_result *result);
+json_t *finding_message(const char *message);
 /* Whether an SDK has not retried a struck call, although it had tries left. */
 bool finding_lacks_retry(const struct trace *trace);
 /* Appends what a search of these kinds leaves out, by a run without a fault. */
 void finding_note_limits(const struct trace *trace, unsigned kinds, json_t *notes);
+/* Appends what may explain a run without a fault that has failed, or has made no call. The
+ * notes name options of the command. */
+void finding_note_causes(const struct trace *trace, json_t *notes);
 
 #endif

@@ -1,51 +1,16 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A failure is told only after a trial. The trial first leaves out each earlier step of a longer
- * story, to find a shorter one that fails. Then it replays the story, runs the program without a
- * fault, and replays the story again. The run between the replays shows that the fault is the
- * cause, and not something that an earlier run has left behind. */
-
-#include "chaos/explore/planner.h"
+/* Leads a search from wide to narrow: two runs without a fault, one wide story of each kind, the
+ * shapes at which those have failed, and then the single calls of the agenda. A trial interrupts
+ * that order. Only the time ends the search for a failure's shape, since the failure would
+ * otherwise be known and not be told. */
 
 #include <inttypes.h>
 
-#include "chaos/base/text/json_get.h"
-#include "chaos/explore/agenda.h"
 #include "chaos/explore/finding.h"
+#include "chaos/explore/planner_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-
-enum { FORMAT = 1, LISTED_MAX = 200 }; /* of findings, of unsteady failures and of hazards */
-
-enum phase {
-    FIRST_PLAIN,
-    SECOND_PLAIN,
-    SEARCHING,
-    SHORTENING, /* the trial, from here */
-    FIRST_REPLAY,
-    PLAIN_BETWEEN,
-    SECOND_REPLAY,
-    ONLY_REPLAY,
-    OVER
-};
-
-struct planner {
-    struct planner_options options;
-    enum phase phase;
-    struct agenda agenda;
-    struct agenda_entry entry; /* the newest from the agenda; in a trial, the story on trial */
-    uint32_t left_out;         /* SHORTENING: this step of it */
-    struct story story;        /* of the present run */
-    json_t *suspect;           /* in a trial: the finding that it would be */
-
-    struct arena arena; /* of `plain` */
-    struct trace plain;
-    json_t *outcomes; /* by story: whether it has failed */
-    json_t *counted;  /* the groups and points that `alike` holds */
-    json_t *findings, *unsteady, *hazards, *notes;
-    json_t *problem, *problem_said;
-    uint64_t runs, points, tried, skipped, missed, erased, unretried, harmless, held_failures,
-        unlisted, retrying_ns;
-};
+#include "region/api/json/json.h"
 
 const char *planner_end_name(enum planner_end end)
 {
@@ -60,95 +25,123 @@ struct planner *planner_new(const struct planner_options *options)
     check(options->depth >= 1 && options->depth <= STORY_STEPS_MAX);
     *planner = (struct planner){.options = *options,
                                 .phase = options->replay.count > 0 ? ONLY_REPLAY : FIRST_PLAIN,
+                                .failing = json_object(),
                                 .outcomes = json_object(),
-                                .counted = json_object(),
-                                .findings = json_array(),
-                                .unsteady = json_array(),
-                                .hazards = json_array(),
-                                .notes = json_array()};
+                                .notes = json_array(),
+                                .slow = json_object(),
+                                .unfitted = json_array()};
+    planner->options.accept.ids = json_deep_copy(options->accept.ids);
     agenda_init(&planner->agenda, &planner->options);
+    lists_init(&planner->lists, &planner->options.accept);
     return planner;
 }
 
 void planner_free(struct planner *planner)
 {
-    json_t *owned[] = {planner->suspect,  planner->outcomes, planner->counted,
-                       planner->findings, planner->unsteady, planner->hazards,
-                       planner->notes,    planner->problem,  planner->problem_said};
+    json_t *owned[] = {planner->failing,  planner->outcomes, planner->notes,       planner->slow,
+                       planner->unfitted, planner->problem,  planner->problem_said};
     for (size_t i = 0; i < array_len(owned); i++)
         json_decref(owned[i]);
+    for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
+        wide_deinit(&planner->wides[kind]);
+        suspect_deinit(&planner->rounds[kind]);
+    }
+    suspect_deinit(&planner->suspect);
+    suspect_deinit(&planner->fallback);
+    lists_deinit(&planner->lists);
+    accept_deinit(&planner->options.accept);
     agenda_deinit(&planner->agenda);
-    arena_deinit(&planner->arena);
+    plain_deinit(&planner->plain);
     free(planner);
 }
 
-/* ---- What is known of stories ---- */
-
-/* NULL: it has not run. Else JSON's true if it has failed. */
-static json_t *outcome_of(const struct planner *planner, const struct story *story)
+/* The name under which the program fails as a whole. */
+static const char *own_name(const struct planner *planner)
 {
-    struct buf name cleanup(buf_deinit) = {0};
-    story_write(story, &name);
-    return json_object_get(planner->outcomes, buf_text(&name));
+    return planner->options.test != NULL ? planner->options.test : "";
 }
 
-static void note_outcome(struct planner *planner, bool failed)
-{
-    struct buf name cleanup(buf_deinit) = {0};
-    story_write(&planner->story, &name);
-    json_object_set_new_nocheck(planner->outcomes, buf_text(&name), json_boolean(failed));
-}
+/* ---- The next run ---- */
 
 static bool holds_failing_story(const struct planner *planner, const struct story *story)
 {
     for (unsigned kept = 1; kept < (1u << story->count) - 1; kept++) {
         const struct story part = story_part(story, kept);
-        if (json_is_true(outcome_of(planner, &part)))
+        if (json_is_true(trial_outcome(planner, &part)))
             return true;
     }
     const struct story unheld = story_without_variants(story);
-    return story_holds_writes(story) && json_is_true(outcome_of(planner, &unheld));
+    return story_holds_writes(story) && json_is_true(trial_outcome(planner, &unheld));
 }
 
-/* ---- The next run ---- */
-
-static bool take_story(struct planner *planner)
+/* A trial may have run the story already. */
+static bool take_single(struct planner *planner)
 {
     while (agenda_take(&planner->agenda, &planner->entry)) {
-        if (!holds_failing_story(planner, &planner->entry.story))
+        planner->story = planner->entry.story;
+        if (json_is_true(trial_outcome(planner, &planner->story)))
+            planner->tried++;
+        else if (holds_failing_story(planner, &planner->story))
+            planner->skipped++;
+        else
             return true;
-        planner->skipped++;
     }
     return false;
 }
 
-/* The story without its last step has passed, or there would be no such story. */
-static bool take_shorter(struct planner *planner)
+/* Each kind's first story comes before the later stories of any kind. The trials between the first
+ * stories do not count against their budget, or one kind's bug would hide the other kinds. */
+static bool take_wide(struct planner *planner)
 {
-    for (; planner->left_out + 1 < planner->entry.story.count; planner->left_out++) {
-        planner->story = story_part(&planner->entry.story, ~(1u << planner->left_out));
-        if (outcome_of(planner, &planner->story) == NULL)
+    bool may_begin = 2 + planner->wide_tried < planner->options.runs;
+    for (struct wide *wide = planner->wides + REQUEST_FAULT_COUNT; wide-- > planner->wides;) {
+        bool after_first = planner->wide != NULL && planner->wide->step == WIDE_FIRST;
+        if (wide->step == WIDE_FIRST ? may_begin : wide->step != WIDE_OVER && !after_first)
+            planner->wide = wide;
+    }
+    if (planner->wide != NULL)
+        planner->story = wide_next(planner->wide);
+    return planner->wide != NULL;
+}
+
+/* A failure whose shape has not been found in time gets its trial with the story that it has. */
+static bool take_unplaced(struct planner *planner)
+{
+    for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
+        const struct suspect round = planner->rounds[kind];
+        planner->rounds[kind] = (struct suspect){0};
+        if (round.entry != NULL)
+            trial_begin(planner, round);
+        if (planner->phase != SEARCHING) {
+            planner->suspect.story = wide_rest(&planner->wides[kind]);
+            planner->story = trial_next(planner);
             return true;
+        }
     }
     return false;
+}
+
+static bool take_story(struct planner *planner, bool out_of_time)
+{
+    bool has_runs = planner->runs < planner->options.runs;
+    if (json_object_size(planner->lists.of[EXPLORE_FINDINGS]) == LISTS_ENTRIES_MAX)
+        return false;
+    if (out_of_time)
+        return take_unplaced(planner);
+    return take_wide(planner) || (has_runs && take_single(planner));
 }
 
 const struct story *planner_next(struct planner *planner, bool out_of_time)
 {
-    if (planner->phase == SHORTENING && take_shorter(planner))
-        return &planner->story;
-    if (planner->phase == SHORTENING)
-        planner->phase = FIRST_REPLAY;
-    if (planner->phase == SEARCHING &&
-        (out_of_time || planner->runs >= planner->options.runs ||
-         json_array_size(planner->findings) == LISTED_MAX || !take_story(planner)))
-        planner->phase = OVER;
-    if (planner->phase == ONLY_REPLAY)
-        planner->story = planner->options.replay;
-    else if (planner->phase <= SECOND_PLAIN || planner->phase == PLAIN_BETWEEN)
-        planner->story = (struct story){0};
+    planner->wide = NULL;
+    if (planner->phase == SEARCHING)
+        planner->phase = take_story(planner, out_of_time) ? planner->phase : OVER;
+    else if (planner->phase >= SHORTENING && planner->phase <= SECOND_REPLAY)
+        planner->story = trial_next(planner);
     else
-        planner->story = planner->entry.story;
+        planner->story =
+            planner->phase == ONLY_REPLAY ? planner->options.replay : (struct story){0};
+    planner->story.steady = planner->plain.steady;
     return planner->phase == OVER ? NULL : &planner->story;
 }
 
@@ -157,242 +150,260 @@ const struct story *planner_next(struct planner *planner, bool out_of_time)
 static void give_up(struct planner *planner, json_t *problem, const struct planner_result *result)
 {
     planner->problem = problem;
-    planner->problem_said = result->end == PLANNER_PASSED ? NULL : finding_message(result);
+    planner->problem_said = result->end == PLANNER_PASSED ? NULL : finding_message(result->message);
     planner->phase = OVER;
 }
 
 static const char *failure_of(const struct planner_result *result)
 {
-    return result->end == PLANNER_FAILED         ? "The program failed"
-           : result->end == PLANNER_CHECK_FAILED ? "The check failed"
-                                                 : "The program did not end in time";
+    return result->end == PLANNER_CHECK_FAILED ? "The check failed"
+           : result->end == PLANNER_TIMED_OUT  ? "The program did not end in time"
+                                               : "The program failed";
 }
 
-static void keep_plain(struct planner *planner, const struct trace *trace)
+static void plan_wide(struct planner *planner, enum request_fault kind, struct shapes fitting)
 {
-    struct arena *arena = &planner->arena;
-    arena_reset(arena);
-    planner->plain = (struct trace){.calls = arena_array(arena, struct call, trace->call_count),
-                                    .call_count = trace->call_count};
-    for (uint32_t i = 0; i < trace->call_count; i++) {
-        struct call *call = &planner->plain.calls[i];
-        *call = trace->calls[i];
-        const char **texts[] = {&call->point.table, &call->table, &call->index, &call->key,
-                                &call->detail};
-        for (size_t j = 0; j < array_len(texts); j++)
-            *texts[j] = bytes_copy_text(arena, bytes_text(*texts[j]));
+    struct shapes accepted = {0};
+    struct buf id cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < fitting.count; i++) {
+        buf_reset(&id);
+        story_write_id(kind, fitting.at[i], &id);
+        if (accept_has_id(&planner->options.accept, buf_text(&id)))
+            shapes_append(&accepted, fitting.at[i]);
     }
+    planner->wide_stories += wide_init(&planner->wides[kind], kind, fitting, accepted);
 }
 
-static const char *name_sequence(const struct point *point, struct buf *to)
+static void plan_kind(struct planner *planner, enum request_fault kind)
 {
-    buf_reset(to);
-    buf_printf(to, "%u %d %s", point->region, (int)point->operation, point->table);
-    return buf_text(to);
+    const struct story all = story_wide(kind, (struct shapes){0}, true);
+    struct shapes fitting = {0};
+    calls_each(call, &planner->plain.trace)
+        if (call->fits >> kind & 1)
+            shapes_append(&fitting, call->shape);
+    shapes_sort(&fitting);
+    if (fitting.count == 0)
+        json_array_append_new(planner->unfitted, json_string(request_fault_info(kind)->name));
+    if (request_fault_is_wide(kind) && agenda_is_of_shard(&planner->options, &all))
+        plan_wide(planner, kind, fitting);
+    else
+        shapes_deinit(&fitting);
 }
 
-/* Plans the stories of the calls that both runs have. */
-static void plan_singles(struct planner *planner, const struct trace *second)
+static void plan(struct planner *planner, const struct trace *second)
 {
-    struct buf name cleanup(buf_deinit) = {0};
-    json_t *counts = json_object();
-    struct call *shared = xcalloc(second->call_count + 1, sizeof(*shared));
-    uint32_t first_count = planner->plain.call_count, count = 0;
-    for (uint32_t i = 0; i < first_count; i++) {
-        const struct point *point = &planner->plain.calls[i].point;
-        json_object_set_new_nocheck(counts, name_sequence(point, &name),
-                                    json_integer(point->number));
-    }
-    for (uint32_t i = 0; i < second->call_count; i++) {
-        const struct point *point = &second->calls[i].point;
-        if (point->number <= json_get_whole(counts, name_sequence(point, &name)))
-            shared[count++] = second->calls[i];
-    }
-    agenda_add(&planner->agenda, &(struct agenda_entry){0}, shared, count);
-    planner->points = count;
-    if (count > 0 && (count < first_count || count < second->call_count))
-        json_array_append_new(planner->notes,
-                              json_sprintf("The two runs without a fault differ: they made %u and "
-                                           "%u calls. The search took the %u that both have.",
-                                           first_count, second->call_count, count));
-    free(shared);
-    json_decref(counts);
+    const struct plain *plain = &planner->plain;
+    uint32_t most =
+        plain->first_count > second->call_count ? plain->first_count : second->call_count;
+    for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++)
+        if (planner->options.kinds >> kind & 1)
+            plan_kind(planner, kind);
+    agenda_add(&planner->agenda, &(struct agenda_entry){0}, plain->shared, plain->shared_count);
+    planner->points = plain->shared_count;
+    planner->unmatched = most - plain->shared_count;
+    if (planner->unmatched > 0)
+        json_array_append_new(
+            planner->notes,
+            json_sprintf("The two runs without a fault differ: they made %u and %u calls. Only the "
+                         "%u that both have get a story of their own.",
+                         plain->first_count, second->call_count, plain->shared_count));
+    finding_note_limits(second, planner->options.kinds, planner->notes);
 }
 
-static void record_plain(struct planner *planner, const struct trace *trace,
-                         const struct planner_result *result)
+static void record_first_runs(struct planner *planner, const struct trace *trace,
+                              const struct planner_result *result)
 {
+    plain_add(&planner->plain, trace);
+    if (++planner->phase != SEARCHING)
+        return;
+    plan(planner, trace);
+    if (planner->points == 0 && planner->wide_stories == 0)
+        give_up(planner, json_string("The two runs without a fault share no call."), result);
+}
+
+/* The search goes on without the tests that fail, if the runner has named them and others pass. */
+static void record_plain(struct planner *planner, const struct run *run)
+{
+    const struct planner_result *result = run->result;
+    bool broken = result->end != PLANNER_PASSED &&
+                  (result->end != PLANNER_FAILED || json_array_size(result->tests) == 0 ||
+                   result->passed_count == 0);
+    bool idle = planner->phase <= SECOND_PLAIN && run->trace.call_count == 0;
     if (planner->phase == FIRST_PLAIN)
-        planner->points = trace->call_count;
-    if (result->end != PLANNER_PASSED) {
+        planner->points = run->trace.call_count;
+    if (planner->runs == 1 && planner->options.restarts && (result->end != PLANNER_PASSED || idle))
+        finding_note_causes(&run->trace, planner->notes);
+    if (broken && (planner->runs == 1 || planner->phase == PLAIN_AFTER))
+        give_up(planner, json_sprintf("%s without a fault.", failure_of(result)), result);
+    else if (broken)
         give_up(planner,
-                planner->runs == 1
-                    ? json_sprintf("%s without a fault.", failure_of(result))
-                    : json_sprintf("%s without a fault in run %" PRIu64 ", after such a run had "
-                                   "passed. It is unsteady, or it keeps state outside its tables.",
-                                   failure_of(result), planner->runs),
+                json_sprintf("%s without a fault in run %" PRIu64 ", after such a run had "
+                             "passed. It is unsteady, or it keeps state outside its tables.",
+                             failure_of(result), planner->runs),
                 result);
-    } else if (planner->phase == PLAIN_BETWEEN) {
-        planner->phase = SECOND_REPLAY;
-    } else if (trace->call_count == 0) {
+    else if (idle)
         give_up(planner,
-                json_string(trace->requests == 0
+                json_string(run->trace.requests == 0
                                 ? "The program sent no request to the front door."
                                 : "The program made no call on items that a fault could strike."),
                 result);
-    } else {
-        if (planner->phase == SECOND_PLAIN) {
-            plan_singles(planner, trace);
-            finding_note_limits(trace, planner->options.kinds, planner->notes);
-        }
-        keep_plain(planner, trace);
-        if (++planner->phase == SEARCHING && planner->points == 0)
-            give_up(planner, json_string("The two runs without a fault share no call."), result);
+    if (planner->phase == OVER)
+        return;
+    json_t *failing cleanup(json_release) = json_copy(run->failures);
+    json_object_update(planner->failing, failing);
+    lists_take_accepted(&planner->lists, ACCEPT_PLAIN_ID, failing);
+    if (planner->phase <= SECOND_PLAIN) {
+        record_first_runs(planner, &run->trace, result);
+    } else if (planner->phase == PLAIN_AFTER) {
+        if (trial_excuse(planner))
+            suspect_list(planner, EXPLORE_FINDINGS, &planner->suspect);
+        planner->phase = OVER;
+    } else if (trial_excuse(planner)) {
+        planner->phase = SECOND_REPLAY;
     }
 }
 
 /* ---- Runs with faults ---- */
 
-/* How far a run has followed its story. */
-struct course {
-    bool came;     /* the point of each step */
-    bool struck;   /* each step */
-    uint32_t next; /* the place of the call after the last one that was struck */
-};
-
-static struct course course_of(const struct story *story, const struct trace *trace)
+/* A hazard that a wide story has met gets the story of its call if that is sure to replay. */
+static void add_hazard(struct planner *planner, const struct run *run, const struct call *call)
 {
-    unsigned came = 0, struck = 0, all = (1u << story->count) - 1;
-    uint32_t next = 0;
-    for (uint32_t at = 0; at < trace->call_count; at++) {
-        const struct call *call = &trace->calls[at];
-        for (uint32_t i = 0; i < story->count; i++) {
-            unsigned here = (unsigned)point_equal(&call->point, &story->steps[i].point) << i;
-            came |= here;
-            struck |= call->struck != NULL ? here : 0;
-        }
-        next = call->struck != NULL ? at + 1 : next;
-    }
-    return (struct course){came == all, struck == all, next};
+    struct buf id cleanup(buf_deinit) = {0};
+    const struct story *story = &planner->story;
+    enum request_fault kind = call->struck->kind;
+    uint64_t shape = call->shape;
+    const struct story single = {.steps = {{kind, call->point, 0}}, .count = 1};
+    const struct story wide = story_wide(kind, (struct shapes){&shape, 1}, false);
+    const struct story *counted = story->wide ? &single : story;
+    json_t *failures cleanup(json_release) = json_pack("{s:s}", own_name(planner), "");
+    story_write_id(kind, shape, &id);
+    lists_take_accepted(&planner->lists, buf_text(&id), failures);
+    if (json_object_size(failures) == 0 ||
+        lists_count(&planner->lists, EXPLORE_HAZARDS, buf_text(&id), counted))
+        return;
+    bool is_first = run->trace.struck_count == 1 && plain_is_followed(&planner->plain, &run->trace);
+    json_t *entry = finding_new(story->wide && !is_first ? &wide : counted, &run->trace,
+                                &planner->plain.trace, run->result, story->wide ? call : NULL);
+    json_object_set_new(entry, "end", json_string(planner_end_name(PLANNER_PASSED)));
+    json_object_set_new(entry, "said", json_string(""));
+    lists_add(&planner->lists, EXPLORE_HAZARDS, entry, counted);
 }
 
-/* SIZE_MAX: the list has no entry of this finding's group. */
-static size_t find_group(const json_t *list, const json_t *finding)
+/* A test that has timed out may not have come to its next call. */
+static void add_hazards(struct planner *planner, const struct run *run)
 {
-    for (size_t i = 0; i < json_array_size(list); i++)
-        if (json_has_text(json_array_get(list, i), "group", json_get_text(finding, "group")))
-            return i;
-    return SIZE_MAX;
-}
-
-/* Takes the finding. The variants of one call count once in `alike`. */
-static void add_to(struct planner *planner, json_t *list, json_t *finding)
-{
-    struct buf name cleanup(buf_deinit) = {0};
-    const struct story calls = story_without_variants(&planner->story);
-    buf_printf(&name, "%d%d %s ", list == planner->findings, list == planner->hazards,
-               json_get_text(finding, "group"));
-    story_write(&calls, &name);
-    bool is_new = json_object_get(planner->counted, buf_text(&name)) == NULL;
-    json_object_set_new_nocheck(planner->counted, buf_text(&name), json_true());
-    json_t *first = json_array_get(list, find_group(list, finding));
-    if (first != NULL)
-        json_object_set_new(first, "alike",
-                            json_integer(json_get_integer(first, "alike") + is_new));
-    else if (json_array_size(list) < LISTED_MAX)
-        json_array_append(list, finding);
-    else
-        planner->unlisted++;
-    json_decref(finding);
-}
-
-/* The present run has failed after all its faults had struck. */
-static void suspect(struct planner *planner, json_t *finding)
-{
-    json_decref(steal(&planner->suspect));
-    planner->entry.story = planner->story;
-    planner->left_out = 0;
-    if (find_group(planner->findings, finding) == SIZE_MAX) {
-        planner->suspect = finding;
-        planner->phase = SHORTENING;
-    } else {
-        note_outcome(planner, true);
-        add_to(planner, planner->findings, finding);
-        planner->phase = SEARCHING;
-    }
+    if (json_object_size(run->failures) > 0 || run->slow)
+        return;
+    calls_each(call, &run->trace)
+        if (finding_is_hazard(call, &run->trace, &planner->plain.trace))
+            add_hazard(planner, run, call);
 }
 
 /* A client that outlives the runs may have spent its quota of retries in earlier ones. */
-static bool is_unretried(const struct planner *planner, const struct trace *trace)
+static bool is_unretried(const struct planner *planner, const struct run *run)
 {
-    return !planner->options.restarts && finding_lacks_retry(trace);
+    return !planner->options.restarts && run->result->quota_spent &&
+           finding_lacks_retry(&run->trace);
 }
 
-static void record_story(struct planner *planner, const struct trace *trace,
-                         const struct planner_result *result)
+static void record_wide(struct planner *planner, const struct run *run)
+{
+    struct wide *wide = planner->wide;
+    struct suspect *round = &planner->rounds[wide->kind];
+    struct wide_run seen = {.failures = run->failures,
+                            .named = json_object_get(run->failures, own_name(planner)) == NULL};
+    if (is_unretried(planner, run)) {
+        planner->unretried++;
+        wide->step = WIDE_OVER;
+        return;
+    }
+    planner->wide_tried += wide->step == WIDE_FIRST || wide->step == WIDE_ACCEPTED;
+    calls_each(call, &run->trace) {
+        if (call->struck != NULL && shapes_has(&planner->plain.steady, call->shape))
+            shapes_append(&seen.struck, call->shape);
+        else
+            seen.struck_others |= call->struck != NULL;
+    }
+    shapes_sort(&seen.struck);
+    add_hazards(planner, run);
+    enum wide_verdict verdict = wide_record(wide, &seen);
+    if (verdict == WIDE_FAILED || (verdict == WIDE_UNSTEADY && round->entry == NULL)) {
+        suspect_deinit(round);
+        *round = suspect_of(planner, run);
+    }
+    if (verdict != WIDE_NOTHING && verdict != WIDE_SHAPE) {
+        json_decref(round->failures);
+        round->failures = json_copy(wide->failures);
+        round->story = story_wide(wide->kind, (struct shapes){0}, true);
+    }
+    if (verdict == WIDE_SHAPE)
+        trial_begin_shape(planner, run, seen.struck.at[0]);
+    else if (verdict == WIDE_TOGETHER)
+        planner_note_together(planner, round);
+    else if (verdict == WIDE_UNSTEADY)
+        suspect_list(planner, EXPLORE_UNSTEADY, round);
+    if (!wide_is_in_round(wide))
+        suspect_deinit(round);
+    shapes_deinit(&seen.struck);
+}
+
+static void record_single(struct planner *planner, const struct run *run)
 {
     const struct story *story = &planner->story;
-    const struct course course = course_of(story, trace);
-    bool passed = result->end == PLANNER_PASSED;
-    planner->erased += passed && trace->erased;
-    if (result->end == PLANNER_ABANDONED || (passed && trace->erased))
+    bool passed = json_object_size(run->failures) == 0;
+    if (run->result->end == PLANNER_ABANDONED)
         return;
-    if (is_unretried(planner, trace)) {
+    planner->erased += passed && run->trace.erased;
+    if (passed && run->trace.erased)
+        return;
+    if (is_unretried(planner, run)) {
         planner->unretried++;
         return;
     }
-    planner->tried += course.came;
-    planner->missed += !course.came;
-    planner->harmless += passed && course.came && !course.struck;
-    if (passed && course.struck) {
-        note_outcome(planner, false);
-        if (story->count == 1 && finding_is_hazard(trace, &planner->plain))
-            add_to(planner, planner->hazards, finding_new(story, trace, &planner->plain, result));
+    planner->tried += run->came;
+    planner->missed += !run->came;
+    planner->harmless += passed && run->came && !run->struck;
+    if (passed && run->struck) {
+        trial_note_outcome(planner, story, false);
+        if (story->count == 1)
+            add_hazards(planner, run);
         if (story->count < planner->options.depth)
-            agenda_add(&planner->agenda, &planner->entry, trace->calls + course.next,
-                       trace->call_count - course.next);
-    } else if (!passed && course.struck) {
-        suspect(planner, finding_new(story, trace, &planner->plain, result));
+            agenda_add(&planner->agenda, &planner->entry, run->trace.calls + run->next,
+                       run->trace.call_count - run->next);
+    } else if (!passed && run->struck) {
+        trial_begin(planner, suspect_of(planner, run));
     } else if (!passed && story_holds_writes(story)) {
         planner->held_failures++;
     } else if (!passed) {
-        add_to(planner, planner->unsteady, finding_new(story, trace, &planner->plain, result));
+        struct suspect suspect = suspect_of(planner, run);
+        suspect_list(planner, EXPLORE_UNSTEADY, &suspect);
     }
 }
 
-static void record_trial(struct planner *planner, const struct trace *trace,
-                         const struct planner_result *result)
+/* Named tests may fail without the story too, which only a further run shows. */
+static void record_failed_replay(struct planner *planner, const struct run *run)
 {
-    bool failed = result->end != PLANNER_PASSED && result->end != PLANNER_ABANDONED &&
-                  course_of(&planner->story, trace).struck;
-    if (planner->phase == SHORTENING && failed) {
-        suspect(planner, finding_new(&planner->story, trace, &planner->plain, result));
-    } else if (planner->phase == SHORTENING) {
-        note_outcome(planner, false);
-    } else if (failed && planner->phase == FIRST_REPLAY) {
-        planner->phase = PLAIN_BETWEEN;
-    } else {
-        if (failed) {
-            note_outcome(planner, true);
-            (void)json_array_remove(planner->unsteady,
-                                    find_group(planner->unsteady, planner->suspect));
-        }
-        add_to(planner, failed ? planner->findings : planner->unsteady, steal(&planner->suspect));
-        planner->phase = SEARCHING;
-    }
+    struct suspect *suspect = &planner->suspect;
+    *suspect = suspect_of(planner, run);
+    lists_take_accepted(&planner->lists, json_get_text(suspect->entry, "id"), suspect->failures);
+    if (json_object_size(suspect->failures) == 0)
+        suspect_deinit(suspect);
+    else if (json_object_get(suspect->failures, own_name(planner)) == NULL)
+        planner->phase = PLAIN_AFTER;
+    else
+        suspect_list(planner, EXPLORE_FINDINGS, suspect);
 }
 
-static void record_replay(struct planner *planner, const struct trace *trace,
-                          const struct planner_result *result)
+static void record_replay(struct planner *planner, const struct run *run)
 {
-    const struct course course = course_of(&planner->story, trace);
-    bool passed = result->end == PLANNER_PASSED;
+    const struct planner_result *result = run->result;
+    bool passed = json_object_size(run->failures) == 0;
     planner->phase = OVER;
-    planner->points = trace->call_count;
-    planner->erased = course.came && passed && trace->erased;
-    planner->tried = course.came && result->end != PLANNER_ABANDONED && !planner->erased;
-    planner->missed = !course.came;
-    planner->unretried = planner->tried && is_unretried(planner, trace);
+    planner->points = run->trace.call_count;
+    planner->erased = run->came && result->end == PLANNER_PASSED && run->trace.erased;
+    planner->tried = run->came && result->end != PLANNER_ABANDONED && !planner->erased;
+    planner->missed = !run->came;
+    planner->unretried = planner->tried && is_unretried(planner, run);
     planner->tried -= planner->unretried;
     if (planner->unretried)
         return;
@@ -400,76 +411,83 @@ static void record_replay(struct planner *planner, const struct trace *trace,
         give_up(planner, json_string("The SDK was still retrying when the time was over."), result);
     else if (planner->erased)
         give_up(planner, json_string("The program passed, but it had reset the data."), result);
-    else if (!course.came || (!course.struck && !passed))
+    else if (!run->came || (!run->struck && !passed))
         give_up(planner,
                 json_sprintf("%s, but the story did not strike: %s.",
                              passed ? "The program passed" : failure_of(result),
-                             course.came ? "its fault could change nothing at its call"
-                                         : "the program did not make its call"),
+                             run->came ? "its fault could change nothing at its call"
+                                       : "the program did not make its call"),
                 result);
-    else if (!course.struck)
+    else if (!run->struck)
         planner->harmless++;
-    else if (!passed || finding_is_hazard(trace, &planner->plain))
-        add_to(planner, passed ? planner->hazards : planner->findings,
-               finding_new(&planner->story, trace, &planner->plain, result));
+    else if (passed)
+        add_hazards(planner, run);
+    else
+        record_failed_replay(planner, run);
+}
+
+/* ---- A run's result ---- */
+
+static void add_failure(struct planner *planner, struct run *run, const char *name,
+                        const char *message, bool timed_out)
+{
+    bool slow = timed_out && planner->story.wide;
+    if (json_object_get(planner->failing, name) != NULL)
+        return;
+    run->slow |= slow;
+    json_object_set_new(slow ? planner->slow : run->failures, name, finding_message(message));
+}
+
+/* The program fails as a whole if no named test explains its end. */
+static void find_failures(struct planner *planner, struct run *run)
+{
+    const struct planner_result *result = run->result;
+    json_each(test, result->tests)
+        add_failure(planner, run, json_get_text(test, "name"),
+                    json_get_text_or(test, "message", ""), json_get_flag(test, "timed_out"));
+    bool explained = json_object_size(run->failures) > 0 ||
+                     (result->end == PLANNER_FAILED && json_array_size(result->tests) > 0);
+    if (result->end != PLANNER_PASSED && result->end != PLANNER_ABANDONED && !explained)
+        add_failure(planner, run, own_name(planner), result->message,
+                    result->end == PLANNER_TIMED_OUT);
+}
+
+/* `raw` has the names that the door has matched the story against. */
+static void follow_story(const struct story *story, const struct trace *raw, struct run *run)
+{
+    unsigned came = 0, struck = 0, all = (1u << story->count) - 1;
+    calls_each(call, raw) {
+        for (uint32_t i = 0; i < story->count; i++) {
+            unsigned here = (unsigned)call_is_meant(call, story, i) << i;
+            came |= here;
+            struck |= call->struck != NULL ? here : 0;
+        }
+        run->next = call->struck != NULL ? call_at + 1 : run->next;
+    }
+    run->came = came == all;
+    run->struck = struck == all;
 }
 
 void planner_record(struct planner *planner, const struct trace *trace,
                     const struct planner_result *result)
 {
+    struct run run = {plain_settle(&planner->plain, &planner->story, trace), result,
+                      .failures = json_object()};
     check(planner->phase != OVER);
     planner->runs++;
     planner->retrying_ns += trace->retrying_ns;
+    find_failures(planner, &run);
+    follow_story(&planner->story, trace, &run);
     if (planner->story.count == 0)
-        record_plain(planner, trace, result);
-    else if (planner->phase == SEARCHING)
-        record_story(planner, trace, result);
+        record_plain(planner, &run);
     else if (planner->phase == ONLY_REPLAY)
-        record_replay(planner, trace, result);
+        record_replay(planner, &run);
+    else if (planner->phase != SEARCHING)
+        trial_record(planner, &run);
+    else if (planner->wide != NULL)
+        record_wide(planner, &run);
     else
-        record_trial(planner, trace, result);
-}
-
-/* ---- The report ---- */
-
-static uint64_t count_stories(const struct planner *planner)
-{
-    return planner->options.replay.count > 0 ? 1 : planner->agenda.added - planner->skipped;
-}
-
-json_t *planner_progress(const struct planner *planner)
-{
-    return json_pack("{s:I, s:I, s:I}", "runs", (json_int_t)planner->runs, "findings",
-                     (json_int_t)json_array_size(planner->findings), "untried",
-                     (json_int_t)(count_stories(planner) - planner->tried));
-}
-
-json_t *planner_report(const struct planner *planner)
-{
-    const struct planner_options *options = &planner->options;
-    struct buf replay cleanup(buf_deinit) = {0};
-    json_t *faults = json_array(), *unsteady = json_deep_copy(planner->unsteady);
-    story_write(&options->replay, &replay);
-    for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++)
-        if (options->kinds >> kind & 1)
-            json_array_append_new(faults, json_string(request_fault_info(kind)->name));
-    if (planner->suspect != NULL) /* its trial has not ended */
-        json_array_append_new(unsteady, json_deep_copy(planner->suspect));
-    return json_pack(
-        "{s:i, s:o, s:i, s:{s:i, s:i}, s:s?, s:I, s:I, s:I, s:I, s:I, s:b, s:O?, s:s, s:o, s:I, "
-        "s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o}",
-        "format", FORMAT, "faults", faults, "depth", (int)options->depth, "shard", "index",
-        (int)options->shard, "count", (int)options->shard_count, "replay",
-        replay.len > 0 ? buf_text(&replay) : NULL, "runs", (json_int_t)planner->runs, "points",
-        (json_int_t)planner->points, "stories", (json_int_t)count_stories(planner), "untried",
-        (json_int_t)(count_stories(planner) - planner->tried), "missed",
-        (json_int_t)planner->missed, "complete", planner->phase == OVER, "problem",
-        planner->problem, "problem_said",
-        planner->problem_said == NULL ? "" : json_string_value(planner->problem_said), "notes",
-        json_copy(planner->notes), "retrying_ms", (json_int_t)(planner->retrying_ns / 1000000),
-        "unretried", (json_int_t)planner->unretried, "erased", (json_int_t)planner->erased,
-        "harmless", (json_int_t)planner->harmless, "held_failures",
-        (json_int_t)planner->held_failures, "unlisted", (json_int_t)planner->unlisted, "findings",
-        json_deep_copy(planner->findings), "unsteady", unsteady, "hazards",
-        json_deep_copy(planner->hazards));
+        record_single(planner, &run);
+    json_decref(run.failures);
+    free(run.trace.calls);
 }

@@ -7,9 +7,11 @@
 
 #include <jansson.h>
 
+#include "chaos/explore/accept.h"
 #include "chaos/explore/trace.h"
 
 enum { PLANNER_RUNS_DEFAULT = 1000, PLANNER_MESSAGE_MAX = 2000 };
+enum { PLANNER_TESTS_MAX = 1000, PLANNER_TEST_NAME_MAX = 400 }; /* failed tests of a run; bytes */
 
 struct planner_options {
     unsigned kinds;              /* one bit for each enum request_fault */
@@ -17,6 +19,9 @@ struct planner_options {
     uint32_t runs;               /* the budget. A failure's replays may exceed it */
     uint32_t shard, shard_count; /* this search takes shard 0 to shard_count - 1 */
     bool restarts;               /* each run is a new process, and so has new clients */
+    bool strict;                 /* a hazard fails the search */
+    struct accept accept;        /* the planner takes a copy */
+    const char *test;            /* the name of the only test, borrowed; NULL: a whole program */
     struct story replay;         /* with steps: the only run; its texts are borrowed */
 };
 
@@ -33,13 +38,17 @@ const char *planner_end_name(enum planner_end end);
 struct planner_result {
     enum planner_end end;
     const char *message; /* the test's own; UTF-8; may be empty */
+    /* The failed tests, each {name, message, timed_out}. NULL: the runner has not named them. */
+    const json_t *tests;
+    uint64_t passed_count; /* of the tests */
+    bool quota_spent;      /* so many retries have failed that an SDK may make no more */
 };
 
 struct planner *planner_new(const struct planner_options *options);
 void planner_free(struct planner *planner);
 
 /* NULL: the search is over. The story is valid until the planner is freed or gives another. With
- * `out_of_time`, only the replays of a failure are still given. */
+ * `out_of_time`, only the trials of failures are still given. */
 const struct story *planner_next(struct planner *planner, bool out_of_time);
 /* The outcome of the story that planner_next gave last. Copies what it keeps. */
 void planner_record(struct planner *planner, const struct trace *trace,

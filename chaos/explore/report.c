@@ -4,10 +4,13 @@
 #include "chaos/explore/report.h"
 
 #include "chaos/base/text/text.h"
+#include "chaos/explore/accept.h"
 #include "chaos/explore/report_internal.h"
+#include "chaos/scenario/request_fault.h"
 #include "chaos/verdict/report/junit.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { RETRYING_TOLD_MS = 1000 }; /* a shorter time is not worth a note */
 
@@ -23,15 +26,43 @@ static json_t *list_of(const json_t *report, enum explore_list list)
     return json_object_get(report, explore_report_lists[list].member);
 }
 
+static bool is_shard(const json_t *report)
+{
+    return json_get_whole(json_object_get(report, "shard"), "count") > 1;
+}
+
+/* Whether the entries of this list fail the search. */
+static bool fails_search(const json_t *report, enum explore_list list)
+{
+    return list == EXPLORE_FINDINGS || (list == EXPLORE_HAZARDS && json_get_flag(report, "strict"));
+}
+
+const char *explore_report_doubt(const json_t *report)
+{
+    uint64_t stories = json_get_whole(report, "stories");
+    uint64_t unmatched = json_get_whole(report, "unmatched");
+    if (!json_get_flag(report, "complete"))
+        return "The search was stopped before its end.";
+    if (is_shard(report))
+        return NULL;
+    if (stories > 0 && json_get_whole(report, "untried") >= stories)
+        return "No story was tried, so the search has no verdict.";
+    if (unmatched > json_get_whole(report, "points") / 9 && json_get_whole(report, "wide") == 0)
+        return "Over a tenth of the calls got no story, so the search cannot pass.";
+    return NULL;
+}
+
 enum explore_exit explore_report_exit(const json_t *report)
 {
     if (json_get_text(report, "problem") != NULL)
         return EXPLORE_NO_VERDICT;
-    if (json_array_size(list_of(report, EXPLORE_FINDINGS)) > 0)
-        return EXPLORE_FINDING;
+    for (enum explore_list list = 0; list < EXPLORE_LIST_COUNT; list++)
+        if (fails_search(report, list) && json_array_size(list_of(report, list)) > 0)
+            return EXPLORE_FINDING;
     bool steady = json_array_size(list_of(report, EXPLORE_UNSTEADY)) == 0 &&
+                  json_array_size(json_object_get(report, "failing")) == 0 &&
                   json_get_whole(report, "unretried") == 0;
-    return steady && json_get_flag(report, "complete") ? EXPLORE_PASS : EXPLORE_NO_VERDICT;
+    return steady && explore_report_doubt(report) == NULL ? EXPLORE_PASS : EXPLORE_NO_VERDICT;
 }
 
 /* ---- Sentences ---- */
@@ -68,8 +99,8 @@ void explore_report_headline(const json_t *report, struct buf *to)
     }
     if (json_get_text(report, "problem") != NULL)
         buf_append_text(to, ". The search has no verdict.");
-    else if (!json_get_flag(report, "complete"))
-        buf_append_text(to, ". The search was stopped before its end.");
+    else if (explore_report_doubt(report) != NULL)
+        buf_printf(to, ". %s", explore_report_doubt(report));
     else if (untried > 0)
         buf_printf(to, ". %s %s not tried.", count_stories(untried).text,
                    untried == 1 ? "was" : "were");
@@ -112,6 +143,39 @@ void explore_report_untried(const json_t *report, struct buf *to)
         buf_printf(to, " The budget of runs or time left out %s.", text_count(untried).text);
 }
 
+static void note_accepted(const json_t *report, json_t *notes)
+{
+    size_t findings = 0, tests = 0;
+    json_each(entry, json_object_get(report, "accepted")) {
+        if (json_has_text(entry, "id", ACCEPT_PLAIN_ID))
+            tests += json_array_size(json_object_get(entry, "tests"));
+        else
+            findings++;
+    }
+    if (findings + tests > 0)
+        json_array_append_new(notes, json_sprintf("Accepted: %s, and %s without a fault.",
+                                                  text_counted(findings, "finding").text,
+                                                  text_counted(tests, "failed test").text));
+    if (is_shard(report) || json_get_text(report, "replay") != NULL ||
+        json_get_text(report, "problem") != NULL)
+        return;
+    json_each(line, json_object_get(report, "accept_unmatched"))
+        if (json_is_string(line))
+            json_array_append_new(notes, json_sprintf("This accepted line has matched nothing: %s",
+                                                      json_string_value(line)));
+}
+
+static void note_unfitted(const json_t *report, json_t *notes)
+{
+    json_each(name, json_object_get(report, "unfitted"))
+        for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
+            const struct request_fault_info *info = request_fault_info(kind);
+            if (json_is_string(name) && strcmp(json_string_value(name), info->name) == 0)
+                json_array_append_new(notes, json_sprintf("No call fits %s, which strikes %s.",
+                                                          info->name, info->fits));
+        }
+}
+
 void explore_report_notes(const json_t *report, struct buf *to)
 {
     static const struct {
@@ -124,7 +188,11 @@ void explore_report_notes(const json_t *report, struct buf *to)
         {"unlisted", "further run", "would be listed, but the lists are full."},
     };
     const char *separator = "";
-    json_each(note, json_object_get(report, "notes")) {
+    json_t *notes cleanup(json_release) = json_array();
+    note_accepted(report, notes);
+    json_array_extend(notes, json_object_get(report, "notes"));
+    note_unfitted(report, notes);
+    json_each(note, notes) {
         buf_append_text(to, separator);
         put_lines(json_is_string(note) ? json_string_value(note) : "", "  ", to);
         separator = "\n";
@@ -195,16 +263,50 @@ static void put_entry(const char *indent, const char *label, const char *text, s
     buf_append_u8(to, '\n');
 }
 
-/* The caller has begun the first line. */
-static void put_finding(const json_t *finding, enum explore_list list, const char *indent,
-                        struct buf *to)
+static void put_tests(const json_t *tests, const char *indent, const char *lead_in, struct buf *to)
 {
-    const char *lead_in = explore_report_lead_in(finding);
+    size_t count = json_array_size(tests);
+    for (size_t i = 0; i < count && i < EXPLORE_TESTS_SHOWN_MAX; i++) {
+        const char *said = json_get_text_or(json_array_get(tests, i), "said", "");
+        put_entry(indent, "test:", json_get_text_or(json_array_get(tests, i), "name", ""), to);
+        put_entry(indent, *said != 0 ? lead_in : "", said, to);
+    }
+    if (count > EXPLORE_TESTS_SHOWN_MAX)
+        buf_printf(to, "%s" EXPLORE_REPORT_NAME " has %s.\n", indent,
+                   text_counted(count - EXPLORE_TESTS_SHOWN_MAX, "more test").text);
+}
+
+/* Without a test, the line accepts the id in all tests. */
+static void put_accept_lines(const char *id, const json_t *tests, const char *indent,
+                             struct buf *to)
+{
+    for (size_t i = 0; i == 0 || (i < json_array_size(tests) && i < EXPLORE_TESTS_SHOWN_MAX); i++) {
+        struct buf line cleanup(buf_deinit) = {0};
+        buf_printf(&line, "%s %s  # reason", id,
+                   json_get_text_or(json_array_get(tests, i), "name", "*"));
+        put_entry(indent, "accept:", buf_text(&line), to);
+    }
+}
+
+/* The caller has begun the first line. */
+static void put_finding(const json_t *report, const json_t *finding, enum explore_list list,
+                        const char *indent, struct buf *to)
+{
+    const char *lead_in = explore_report_lead_in(finding), *id = json_get_text(finding, "id");
     const json_t *again = json_object_get(finding, "again");
+    const json_t *tests = json_object_get(finding, "tests");
     put_lines(json_get_text_or(finding, "text", ""), indent, to);
     buf_append_u8(to, '\n');
-    if (*lead_in != 0)
+    if (json_array_size(tests) > 1) {
+        put_tests(tests, indent, "The test said:", to);
+    } else if (*lead_in != 0) {
+        if (json_array_size(tests) == 1)
+            put_entry(indent, "test:", json_get_text_or(json_array_get(tests, 0), "name", ""), to);
         put_entry(indent, lead_in, json_get_text_or(finding, "said", ""), to);
+    }
+    json_each(said, json_object_get(finding, "also_said"))
+        put_entry(indent, "At another call:", json_is_string(said) ? json_string_value(said) : "",
+                  to);
     if (*json_get_text_or(finding, "remedy", "") != 0)
         put_entry(indent, "Usual remedy:", json_get_text(finding, "remedy"), to);
     put_entry(indent, "", explore_report_alike(finding, list).text, to);
@@ -217,6 +319,16 @@ static void put_finding(const json_t *finding, enum explore_list list, const cha
     } else if (*json_get_text_or(finding, "story", "") != 0) {
         put_entry(indent, "story:", json_get_text(finding, "story"), to);
     }
+    if (id != NULL && fails_search(report, list))
+        put_accept_lines(id, tests, indent, to);
+}
+
+static void put_failing(const json_t *report, struct buf *to)
+{
+    const json_t *tests = json_object_get(report, "failing");
+    buf_append_text(to, "These tests fail without a fault, so the search has left them out:\n");
+    put_tests(tests, "   ", "The test said:", to);
+    put_accept_lines(ACCEPT_PLAIN_ID, tests, "   ", to);
 }
 
 static void put_problem(const json_t *report, struct buf *to)
@@ -243,9 +355,14 @@ void explore_report_text(const json_t *report, struct buf *to)
         json_each(finding, list_of(report, list)) {
             const struct phrase label = text_phrase("%zu. ", ++number);
             buf_append_text(to, label.text);
-            put_finding(finding, list, text_phrase("%*s", (int)strlen(label.text), "").text, to);
+            put_finding(report, finding, list, text_phrase("%*s", (int)strlen(label.text), "").text,
+                        to);
             buf_append_u8(to, '\n');
         }
+    }
+    if (json_array_size(json_object_get(report, "failing")) > 0) {
+        put_failing(report, to);
+        buf_append_u8(to, '\n');
     }
     size_t before_notes = to->len;
     explore_report_notes(report, to);
@@ -258,21 +375,22 @@ void explore_report_text(const json_t *report, struct buf *to)
 
 /* ---- JUnit ---- */
 
-/* A case is red only if it is a reason for the exit code: a hazard is none, so it is skipped. */
-static void add_finding(struct junit *junit, const json_t *finding, enum explore_list list)
+/* A case is red only if it is a reason for the exit code. Other hazards are skipped. */
+static void add_finding(struct junit *junit, const json_t *report, const json_t *finding,
+                        enum explore_list list)
 {
-    static const enum junit_result results[] = {[EXPLORE_FINDINGS] = JUNIT_FAILURE,
-                                                [EXPLORE_UNSTEADY] = JUNIT_ERROR,
-                                                [EXPLORE_HAZARDS] = JUNIT_SKIPPED};
+    enum junit_result result = fails_search(report, list) ? JUNIT_FAILURE
+                               : list == EXPLORE_UNSTEADY ? JUNIT_ERROR
+                                                          : JUNIT_SKIPPED;
     const char *story = json_get_text_or(finding, "story", "");
     struct buf details cleanup(buf_deinit) = {0};
     if (list != EXPLORE_FINDINGS)
         buf_printf(&details, "%s:\n", explore_report_lists[list].heading);
-    put_finding(finding, list, "", &details);
+    put_finding(report, finding, list, "", &details);
     junit_add_case(junit,
                    (struct junit_case){.kind = explore_report_lists[list].member,
                                        .name = *story != 0 ? story : "without a fault",
-                                       .result = results[list],
+                                       .result = result,
                                        .type = json_get_text_or(finding, "kind", ""),
                                        .message = bytes_text(json_get_text_or(finding, "text", "")),
                                        .details = buf_view(&details)});
@@ -284,13 +402,16 @@ void explore_report_junit(const json_t *report, struct buf *to)
     struct junit junit = {.title = "Tidemark", .suite = "explore"};
     struct buf headline cleanup(buf_deinit) = {0}, details cleanup(buf_deinit) = {0};
     bool has_problem = json_get_text(report, "problem") != NULL;
-    bool ended = !has_problem && json_get_flag(report, "complete") &&
+    bool has_failing = json_array_size(json_object_get(report, "failing")) > 0;
+    bool ended = !has_problem && !has_failing && explore_report_doubt(report) == NULL &&
                  json_get_whole(report, "unretried") == 0;
     explore_report_headline(report, &headline);
     junit_add_property(&junit, "verdict", buf_text(&headline));
     buf_printf(&details, "%s\n", buf_text(&headline));
     if (has_problem)
         put_problem(report, &details);
+    if (has_failing)
+        put_failing(report, &details);
     explore_report_untried(report, &details);
     junit_add_case(&junit, (struct junit_case){.kind = "search",
                                                .name = "the search",
@@ -301,6 +422,6 @@ void explore_report_junit(const json_t *report, struct buf *to)
                                                .output = ended ? &details : NULL});
     for (enum explore_list list = 0; list < EXPLORE_LIST_COUNT; list++)
         json_each(finding, list_of(report, list))
-            add_finding(&junit, finding, list);
+            add_finding(&junit, report, finding, list);
     junit_finish(&junit, to);
 }

@@ -11,6 +11,7 @@
 #include "chaos/explore/report.h"
 
 enum { EXPLORE_REPORT_FORMAT = 1 };
+enum { EXPLORE_TESTS_SHOWN_MAX = 10, EXPLORE_ALSO_SAID_MAX = 5 }; /* of one entry */
 
 /* A report has three lists, whose entries have the same members. */
 enum explore_list { EXPLORE_FINDINGS, EXPLORE_UNSTEADY, EXPLORE_HAZARDS, EXPLORE_LIST_COUNT };
@@ -20,6 +21,14 @@ struct explore_list_info {
 };
 extern const struct explore_list_info explore_report_lists[EXPLORE_LIST_COUNT];
 
+/* Adds the tests and the message of a later entry with the same id. `first` may be NULL. */
+void explore_report_join(json_t *first, const json_t *later);
+/* Puts the findings of stale reads last, since they are often a test's own reads. Drops each hazard
+ * whose id has failed a test. */
+void explore_report_arrange(json_t *report);
+
+/* Why the search cannot pass although it has no problem; NULL: it can. Failures are no reason. */
+const char *explore_report_doubt(const json_t *report);
 /* The first line and the last line of the text. */
 void explore_report_headline(const json_t *report, struct buf *to);
 void explore_report_untried(const json_t *report, struct buf *to);

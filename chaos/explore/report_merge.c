@@ -4,6 +4,7 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/explore/report_internal.h"
+#include "chaos/scenario/request_fault.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -32,34 +33,100 @@ static json_t *array_of(json_t *sum, const char *name)
     return json_object_get(sum, name);
 }
 
-static void add_findings(json_t *list, const json_t *more)
+/* The reports of release 0.3.0 have no ids. */
+static const char *id_of(const json_t *entry)
 {
-    json_t *groups cleanup(json_release) = json_object();
-    json_each(finding, list)
-        json_object_set(groups, json_get_text(finding, "group"), finding);
-    json_each(finding, more) {
-        const char *group = json_get_text(finding, "group");
-        json_t *first = json_object_get(groups, group);
+    return json_get_text_or(entry, "id", json_get_text_or(entry, "group", ""));
+}
+
+/* An object with each element under the text of this member, or with NULL under its own text. */
+static json_t *index_new(const json_t *array, const char *member)
+{
+    json_t *index = json_object();
+    json_each(element, array)
+        json_object_set(
+            index, member != NULL ? json_get_text(element, member) : json_string_value(element),
+            element);
+    return index;
+}
+
+/* Appends the elements that are new, by the text of this member or with NULL by their own. */
+static void add_new(json_t *list, const json_t *more, const char *member)
+{
+    json_t *known cleanup(json_release) = index_new(list, member);
+    json_t *others cleanup(json_release) = index_new(more, member);
+    json_each_member(text, element, others)
+        if (json_object_get(known, text) == NULL)
+            json_array_append_new(list, json_deep_copy(element));
+}
+
+void explore_report_join(json_t *first, const json_t *later)
+{
+    if (!json_is_object(first))
+        return;
+    if (json_array_size(json_object_get(later, "tests")) > 0)
+        add_new(array_of(first, "tests"), json_object_get(later, "tests"), "name");
+    json_t *told cleanup(json_release) = index_new(json_object_get(first, "tests"), "said");
+    json_t *said cleanup(json_release) = json_array();
+    const char *message = json_get_text_or(later, "said", "");
+    if (*message != 0 && !json_has_text(first, "said", message) &&
+        json_object_get(told, message) == NULL)
+        json_array_append(said, json_object_get(later, "said"));
+    json_array_extend(said, json_object_get(later, "also_said"));
+    if (json_array_size(said) > 0)
+        add_new(array_of(first, "also_said"), said, NULL);
+    while (json_array_remove(json_object_get(first, "also_said"), EXPLORE_ALSO_SAID_MAX) == 0)
+        continue;
+}
+
+void explore_report_arrange(json_t *report)
+{
+    const char *hazards_member = explore_report_lists[EXPLORE_HAZARDS].member;
+    json_t *findings = array_of(report, explore_report_lists[EXPLORE_FINDINGS].member);
+    json_t *failed cleanup(json_release) = index_new(findings, "id");
+    json_t *all cleanup(json_release) = json_copy(findings), *hazards = json_array();
+    json_object_update_new(failed, index_new(json_object_get(report, "accepted"), "id"));
+    json_array_clear(findings);
+    for (int stale = 0; stale < 2; stale++)
+        json_each(finding, all)
+            if (json_has_text(finding, "kind", request_fault_info(REQUEST_STALE_READ)->name) ==
+                stale)
+                json_array_append(findings, finding);
+    json_each(hazard, json_object_get(report, hazards_member))
+        if (json_object_get(failed, id_of(hazard)) == NULL)
+            json_array_append(hazards, hazard);
+    json_object_set_new(report, hazards_member, hazards);
+}
+
+static void add_entries(json_t *list, const json_t *more)
+{
+    json_t *ids cleanup(json_release) = json_object();
+    json_each(entry, list)
+        json_object_set(ids, id_of(entry), entry);
+    json_each(entry, more) {
+        json_t *first = json_object_get(ids, id_of(entry));
         if (first == NULL)
-            json_array_append_new(list, json_deep_copy(finding));
-        else if (!json_has_text(first, "story", json_get_text_or(finding, "story", "")))
-            add_count(first, "alike", json_get_whole(finding, "alike") + 1);
+            json_array_append_new(list, json_deep_copy(entry));
+        else if (!json_has_text(first, "story", json_get_text_or(entry, "story", "")))
+            add_count(first, "alike", json_get_whole(entry, "alike") + 1);
+        explore_report_join(first, entry);
     }
 }
 
-static void add_notes(json_t *list, const json_t *more)
+/* A line has matched if it has matched in any shard. */
+static void keep_unmatched(json_t *sum, const json_t *report)
 {
-    json_t *known cleanup(json_release) = json_object();
-    json_each(note, list)
-        json_object_set(known, json_string_value(note), note);
-    json_each(note, more) {
-        if (json_object_get(known, json_string_value(note)) == NULL)
-            json_array_append(list, note);
-    }
+    json_t *others cleanup(json_release) =
+        index_new(json_object_get(report, "accept_unmatched"), NULL);
+    json_t *both = json_array();
+    json_each(line, json_object_get(sum, "accept_unmatched"))
+        json_array_append(both, json_object_get(others, json_string_value(line)));
+    json_object_set_new(sum, "accept_unmatched", both);
 }
 
 void explore_report_add(json_t *sum, const json_t *report)
 {
+    static const char *const maxima[] = {"points", "unmatched"};
     static const char *const of_problem[] = {"problem", "problem_said", "problem_output"};
     if (json_object_size(sum) == 0) {
         json_object_update_new(sum, json_deep_copy(report));
@@ -67,18 +134,24 @@ void explore_report_add(json_t *sum, const json_t *report)
     }
     for (size_t i = 0; i < array_len(sums); i++)
         add_count(sum, sums[i], json_get_whole(report, sums[i]));
-    if (json_get_whole(report, "points") > json_get_whole(sum, "points"))
-        json_object_set(sum, "points", json_object_get(report, "points"));
+    add_count(sum, "wide", json_get_whole(report, "wide"));
+    for (size_t i = 0; i < array_len(maxima); i++)
+        if (json_get_whole(report, maxima[i]) > json_get_whole(sum, maxima[i]))
+            json_object_set(sum, maxima[i], json_object_get(report, maxima[i]));
     if (!json_get_flag(report, "complete"))
         json_object_set_new(sum, "complete", json_false());
     if (json_get_text(sum, "problem") == NULL)
         for (size_t i = 0; i < array_len(of_problem); i++)
             json_object_set(sum, of_problem[i], json_object_get(report, of_problem[i]));
-    add_notes(array_of(sum, "notes"), json_object_get(report, "notes"));
+    add_new(array_of(sum, "notes"), json_object_get(report, "notes"), NULL);
+    add_new(array_of(sum, "failing"), json_object_get(report, "failing"), "name");
+    add_entries(array_of(sum, "accepted"), json_object_get(report, "accepted"));
+    keep_unmatched(sum, report);
     for (enum explore_list list = 0; list < EXPLORE_LIST_COUNT; list++) {
         const char *member = explore_report_lists[list].member;
-        add_findings(array_of(sum, member), json_object_get(report, member));
+        add_entries(array_of(sum, member), json_object_get(report, member));
     }
+    explore_report_arrange(sum);
 }
 
 /* ---- Checking ---- */

@@ -185,6 +185,18 @@ static void put_output(struct page *page, const char *path)
         page_put(page, "<p class=\"muted\">The run's output is in <code>%s</code>.</p>\n", path);
 }
 
+static void put_tests(struct page *page, const json_t *tests)
+{
+    for (size_t i = 0; i < json_array_size(tests) && i < EXPLORE_TESTS_SHOWN_MAX; i++) {
+        const json_t *test = json_array_get(tests, i);
+        page_put(page, "<p class=\"muted\">The test <code>%s</code> said:</p>\n",
+                 json_get_text_or(test, "name", ""));
+        put_code(page, "", json_get_text_or(test, "said", ""));
+    }
+    page_cut(page, "tests in " EXPLORE_REPORT_NAME, EXPLORE_TESTS_SHOWN_MAX,
+             json_array_size(tests));
+}
+
 static void put_finding(struct page *page, const json_t *finding, enum explore_list list,
                         size_t number)
 {
@@ -197,8 +209,12 @@ static void put_finding(struct page *page, const json_t *finding, enum explore_l
     page_put(page, "<section class=\"story\"><h3>%s. <span class=\"badge %s\">%s</span>%s</h3>\n",
              text_count(number).text, list == EXPLORE_FINDINGS ? "bad" : "doubt",
              json_get_text_or(finding, "kind", "no fault"), json_get_text_or(finding, "text", ""));
-    if (*lead_in != 0)
+    if (json_array_size(json_object_get(finding, "tests")) > 0)
+        put_tests(page, json_object_get(finding, "tests"));
+    else if (*lead_in != 0)
         put_code(page, lead_in, json_get_text_or(finding, "said", ""));
+    json_each(said, json_object_get(finding, "also_said"))
+        put_code(page, "At another call:", json_is_string(said) ? json_string_value(said) : "");
     put_output(page, json_get_text(finding, "output"));
     if (*json_get_text_or(finding, "remedy", "") != 0)
         page_put(page, "<p class=\"remedy\">Usual remedy: %s</p>\n",
@@ -218,6 +234,8 @@ static void put_finding(struct page *page, const json_t *finding, enum explore_l
         put_code(page, "To run it again:", buf_text(&again));
     else if (*story != 0)
         put_code(page, "The story:", story);
+    if (list != EXPLORE_UNSTEADY && json_get_text(finding, "id") != NULL)
+        put_code(page, "Its id, for a file of accepted findings:", json_get_text(finding, "id"));
     page_put(page, "</section>\n");
 }
 
@@ -271,6 +289,9 @@ void explore_report_page(const json_t *report, struct buf *to)
         page_cut(&page, "entries in " EXPLORE_REPORT_NAME, FINDINGS_SHOWN_MAX, count);
         before += count;
     }
+    if (json_array_size(json_object_get(report, "failing")) > 0)
+        page_put(&page, "<h2 id=\"failing\">Tests that fail without a fault</h2>\n");
+    put_tests(&page, json_object_get(report, "failing"));
     page_end(&page);
     buf_append_bytes(to, buf_view(&page.to));
 }

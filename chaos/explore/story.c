@@ -2,9 +2,19 @@
 #include "chaos/explore/story.h"
 
 #include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
 
 #define FORM "KIND@REGION:OPERATION:TABLE:NUMBER, such as lost-answer@us-east-1:UpdateItem:points:2"
+
+struct story story_wide(enum request_fault kind, struct shapes shapes, bool all_but)
+{
+    return (struct story){.steps = {{.kind = kind, .point.table = ""}},
+                          .count = 1,
+                          .wide = true,
+                          .all_but = all_but,
+                          .shapes = shapes};
+}
 
 bool point_equal(const struct point *a, const struct point *b)
 {
@@ -45,9 +55,28 @@ bool story_holds_writes(const struct story *story)
     return false;
 }
 
+static void write_wide(const struct story *story, struct buf *to)
+{
+    buf_printf(to, "%s@", request_fault_info(story->steps[0].kind)->name);
+    if (story->all_but)
+        buf_append_text(to, story->shapes.count > 0 ? "all-but:" : "all");
+    for (uint32_t i = 0; i < story->shapes.count; i++) {
+        buf_append_text(to, i > 0 ? "," : "");
+        shape_write(story->shapes.at[i], to);
+    }
+}
+
+void story_write_id(enum request_fault kind, uint64_t shape, struct buf *to)
+{
+    buf_printf(to, "%s%s@", to->len > 0 ? "+" : "", request_fault_info(kind)->name);
+    shape_write(shape, to);
+}
+
 void story_write(const struct story *story, struct buf *to)
 {
-    for (uint32_t i = 0; i < story->count; i++) {
+    if (story->wide)
+        write_wide(story, to);
+    for (uint32_t i = 0; i < story->count && !story->wide; i++) {
         const struct story_step *step = &story->steps[i];
         buf_printf(to, "%s%s@%s:%s:%s:%u", i > 0 ? "+" : "", request_fault_info(step->kind)->name,
                    region_id_name(step->point.region), op_name(step->point.operation),
@@ -131,9 +160,51 @@ static bool parse_step(struct bytes text, struct arena *arena, struct buf *error
                                  : "expected :wN at the end, for the first unreplicated write");
 }
 
+bool story_is_id(struct bytes text)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    enum request_fault kind;
+    uint64_t shape;
+    do {
+        struct bytes step = take_until(&text, '+');
+        if (!request_fault_parse(take_until(&step, '@'), &error, &kind) ||
+            !(shape_parse(step, &shape) || bytes_is(step, "all")))
+            return false;
+    } while (text.len > 0);
+    return true;
+}
+
+/* `text` is what follows the kind. */
+static bool parse_wide(struct bytes kind_name, struct bytes text, struct arena *arena,
+                       struct buf *error, struct story *ret)
+{
+    struct shapes shapes = {arena_array(arena, uint64_t, text.len / SHAPE_DIGITS + 1), 0};
+    bool all = bytes_is(text, "all"), all_but = all || text_take_prefix(&text, "all-but:");
+    enum request_fault kind;
+    if (!request_fault_parse(kind_name, error, &kind))
+        return false;
+    if (!request_fault_is_wide(kind))
+        return text_fail(error, "%s strikes single calls: expected " FORM,
+                         request_fault_info(kind)->name);
+    while (!all && (shapes.count == 0 || text.len > 0))
+        if (!shape_parse(take_until(&text, ','), &shapes.at[shapes.count++]))
+            return text_fail(error,
+                             "expected all behind the @, or shapes of %d hexadecimal digits "
+                             "with commas between them",
+                             SHAPE_DIGITS);
+    shapes_sort(&shapes);
+    *ret = story_wide(kind, shapes, all_but);
+    return true;
+}
+
 bool story_parse(struct bytes text, struct arena *arena, struct buf *error, struct story *ret)
 {
+    struct bytes where = text, kind = take_until(&where, '@'), rest = where;
+    uint64_t shape;
     *ret = (struct story){0};
+    if (bytes_starts_with(where, bytes_literal("all")) ||
+        shape_parse(take_until(&rest, ','), &shape))
+        return parse_wide(kind, where, arena, error, ret);
     do {
         if (ret->count == STORY_STEPS_MAX)
             return text_fail(error, "a story has at most %d faults", STORY_STEPS_MAX);

@@ -4,13 +4,17 @@
 
 /* Names the faults of one run, so that the run can be repeated.
  *
- *   story   step ['+' step]...
+ *   story   step ['+' step]... | wide
  *   step    KIND '@' REGION ':' OPERATION ':' TABLE ':' NUMBER [':w' WRITE | ':p' PART]
+ *   wide    KIND '@' ('all' | ['all-but:'] SHAPE [',' SHAPE]...)
  *
  * Keys are no part of a name, because programs draw them. Programs draw the names of tables too,
- * so a table that the program has created is `#1`, `#2`, ... in the order of creation. */
+ * so a table that the program has created is also `#1`, `#2`, ... in the order of creation.
+ *
+ * A wide story strikes each call of its shapes. So it does not depend on the order of the calls. */
 
 #include "chaos/base/text/table_name.h"
+#include "chaos/explore/shapes.h"
 #include "chaos/scenario/request_fault.h"
 #include "region/op/op.h"
 
@@ -39,8 +43,14 @@ struct story_step {
 struct story {
     struct story_step steps[STORY_STEPS_MAX];
     uint32_t count; /* 0: a run without a fault */
+
+    /* A wide story has one step, without a point. It borrows both sets. */
+    bool wide, all_but;
+    struct shapes shapes;
+    struct shapes steady; /* plain.steady, which is no part of the name; empty in a replay */
 };
 
+struct story story_wide(enum request_fault kind, struct shapes shapes, bool all_but);
 bool point_equal(const struct point *a, const struct point *b);
 /* `kept` has one bit for each step. */
 struct story story_part(const struct story *story, unsigned kept);
@@ -48,7 +58,11 @@ struct story story_without_variants(const struct story *story);
 /* Whether writes are kept from replicating before the call at which a Region is lost. */
 bool story_holds_writes(const struct story *story);
 void story_write(const struct story *story, struct buf *to);
-/* The names of tables are in the arena. False: `error` says what was expected. */
+/* The id of a finding has KIND '@' SHAPE for each fault, with '+' between them. This appends one.
+ */
+void story_write_id(enum request_fault kind, uint64_t shape, struct buf *to);
+bool story_is_id(struct bytes text);
+/* The names of tables and the shapes are in the arena. False: `error` says what was expected. */
 bool story_parse(struct bytes text, struct arena *arena, struct buf *error, struct story *ret);
 
 #endif

@@ -20,9 +20,11 @@ struct call_try {
 
 struct call {
     struct point point;
-    /* A hash of the operation, point.table, the index and the texts of the expressions or
-     * statements, without their values. It is the same in every process. */
-    uint64_t shape;
+    /* Hashes of the operation, the table, the index and the texts of the expressions or statements,
+     * without their values. They are the same in every process. They differ in what stands for a
+     * table that the program has created: its name, its keys and indexes, or its `#N`. */
+    uint64_t named_shape, keyed_shape, numbered_shape;
+    uint64_t shape;            /* the planner's choice of the first two (plain.h) */
     const char *table, *index; /* the real names; index may be empty */
     const char *key;           /* of its first item, for people: {"id":"c7"}; may be empty */
     uint32_t item_count;       /* that the request names; a page counts as one */
@@ -38,7 +40,9 @@ struct call {
     bool crosses;   /* it may depend on another Region's write of this run, on an eventual table */
     /* No answer came, and this later call with an equal body has changed a value too. Or NULL. */
     const struct call *equal;
-    bool repeated; /* two tries have written, and a repetition of this write changes the result */
+    bool repeated;   /* two tries have written, and a repetition of this write changes the result */
+    uint32_t unsent; /* keys that a fault has given back, and that no later call has named */
+    bool unread;     /* a fault has cut its page short, and no later call has read on */
 
     /* The step of the story that has changed this call or its answer. A step whose point came, but
      * which could change nothing, has not struck. */
@@ -51,13 +55,23 @@ struct call {
 struct trace {
     struct call *calls;
     uint32_t call_count;
-    uint64_t omitted;     /* calls beyond TRACE_CALLS_MAX */
-    uint64_t requests;    /* all that the program has sent, also of the control plane */
+    uint64_t omitted;  /* calls beyond TRACE_CALLS_MAX */
+    uint64_t requests; /* all that the program has sent, also of the control plane */
+    uint32_t struck_count;
     uint64_t retrying_ns; /* time between the tries of calls on a dead Region, counted once */
     bool service_crashed; /* in place of the program */
     bool erased; /* after a crash, the program has reset the cluster before its first call */
     /* Tables of the program's calls that have no replica in another Region, with commas. */
     const char *single_tables;
 };
+
+#define calls_each(call, trace)                                                                    \
+    for (uint32_t call##_at = 0; call##_at < (trace)->call_count; call##_at++)                     \
+        for (const struct call *call = &(trace)->calls[call##_at]; call != NULL; call = NULL)
+
+/* Whether this step of the story names the call. */
+bool call_is_meant(const struct call *call, const struct story *story, uint32_t step);
+/* Retries that have not succeeded. An SDK gets none of these back into its quota. */
+uint32_t trace_failed_retries(const struct trace *trace);
 
 #endif

@@ -17,7 +17,7 @@ set(never_hot # settings of tables, membership, backups, files, CloudWatch's que
     "^region/process/(admin/admin|base/config|s3/)"
     "main\\.c$")
 # These get -Og, and other libraries -O1.
-set(mostly_waiting os cluster control run inject postgresql scenario tables access shares simulate cli)
+set(mostly_waiting os cluster control run inject postgresql scenario tables access shares simulate search cli)
 list(JOIN hot_files "|" hot_files)
 list(JOIN never_hot "|" never_hot)
 

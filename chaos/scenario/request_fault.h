@@ -53,6 +53,14 @@ struct request_fault_info {
     const char *fits, *effect;
 };
 
+/* Whether a correct program survives the kind at all of its calls in one run. Throttling each call
+ * would make sound tests time out. */
+static inline bool request_fault_is_wide(enum request_fault kind)
+{
+    return kind == REQUEST_LOST_ANSWER || kind == REQUEST_UNPROCESSED ||
+           kind == REQUEST_SHORT_PAGE || kind == REQUEST_STALE_READ;
+}
+
 const struct request_fault_info *request_fault_info(enum request_fault kind);
 /* False: `error` lists the kinds. */
 bool request_fault_parse(struct bytes name, struct buf *error, enum request_fault *ret);

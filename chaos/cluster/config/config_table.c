@@ -327,7 +327,7 @@ const struct config_setting config_table[] = {
     {"only_regions", {"only-regions", .kind = OPTION_TRUTH,
      .help = "Start no region beyond --regions and --witness"},
      SWITCH(only_regions)},
-    {"restart_crashed", {"restart-crashed", .kind = OPTION_TRUTH,
+    {"restart_crashed", {"restart-crashed", .kind = OPTION_TRUTH, .abbreviations = {"res"},
      .help = "Start a region again that has crashed, after 1 s to 1 minute"},
      SWITCH(restart_crashed)},
     {"tls", {"tls", "auto|DIR|off",

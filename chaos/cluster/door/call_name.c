@@ -22,6 +22,24 @@ static uint64_t hash_statement(uint64_t hash, const char *text, struct bytes tab
     return hash;
 }
 
+static uint64_t hash_keys(const json_t *owner)
+{
+    uint64_t hash = hash_on(0, bytes_text(json_get_text_or(owner, "IndexName", "")));
+    json_each(key, json_object_get(owner, "KeySchema"))
+        hash = hash_on(hash, bytes_text(json_get_text_or(key, "AttributeName", "")));
+    return hash;
+}
+
+uint32_t call_name_schema(const json_t *body)
+{
+    uint64_t hash = hash_keys(body);
+    json_each(index, json_object_get(body, "GlobalSecondaryIndexes"))
+        hash += hash_keys(index);
+    json_each(index, json_object_get(body, "LocalSecondaryIndexes"))
+        hash += hash_keys(index);
+    return (uint32_t)hash;
+}
+
 uint64_t call_name_shape(const struct body_target *target, const char *table)
 {
     static const char *const members[] = {"IndexName",           "KeyConditionExpression",

@@ -12,7 +12,9 @@ static inline uint64_t hash_on(uint64_t hash, struct bytes more)
     return XXH3_64bits_withSeed(more.at, more.len, hash);
 }
 
-/* As call.shape, for one part. `table` is its table's name in a story. */
+/* A hash of the keys and indexes in the body of a CreateTable, in whatever order they stand. */
+uint32_t call_name_schema(const json_t *body);
+/* As the shapes of struct call, for one part. `table` stands for its table. */
 uint64_t call_name_shape(const struct body_target *target, const char *table);
 /* In DynamoDB's JSON. The caller's. */
 json_t *call_name_key_json(const struct tail_item *item);

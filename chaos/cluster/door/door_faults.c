@@ -5,6 +5,7 @@
 
 #include "chaos/cluster/door/door_faults.h"
 
+#include "chaos/cluster/door/door_followup.h"
 #include "chaos/cluster/door/door_internal.h"
 #include "chaos/cluster/door/door_regions.h"
 #include "chaos/cluster/stack/stacks.h"
@@ -19,11 +20,14 @@ static bool fits(const struct door_try *attempt, enum request_fault kind)
     return (attempt->seen.fits & 1u << kind) != 0;
 }
 
-static void choose_step(const struct story *story, struct door_try *attempt)
+static void choose_step(struct door_faults *faults, struct door_try *attempt)
 {
+    const struct story *story = &faults->run.story;
+    unsigned spared = door_followup_request(&faults->trace, &attempt->seen);
     for (uint32_t i = 0; i < story->count && attempt->step == NULL; i++) {
         const struct story_step *step = &story->steps[i];
-        if (point_equal(&step->point, &attempt->seen.call->point) && fits(attempt, step->kind)) {
+        if (call_is_meant(attempt->seen.call, story, i) && fits(attempt, step->kind) &&
+            !(story->wide && spared >> step->kind & 1)) {
             attempt->step = step;
             attempt->fault = step->kind;
         }
@@ -81,6 +85,7 @@ void door_try_struck(struct door_try *attempt, const char *detail)
         attempt->rule->hits += !call->record.row.struck;
     call->record.row.struck = true;
     if (attempt->step != NULL) {
+        call->door->faults.trace.trace.struck_count += attempt->seen.call->struck == NULL;
         attempt->seen.call->struck = attempt->step;
         attempt->seen.call->detail = door_trace_text(&call->door->faults.trace, bytes_text(detail));
     }
@@ -186,6 +191,17 @@ static bool strikes_answer(struct door_try *attempt, enum request_fault kind)
     return true;
 }
 
+static bool loses_answer(struct door_faults *faults, struct door_try *attempt)
+{
+    if (!faults->run.story.wide || attempt->seen.call == NULL || !attempt->seen.writes)
+        return strikes_answer(attempt, REQUEST_LOST_ANSWER);
+    bool spared = !door_followup_answer(&faults->trace, &attempt->seen) && attempt->step != NULL;
+    if (spared || !strikes_answer(attempt, REQUEST_LOST_ANSWER))
+        return false;
+    door_followup_expect_retry(&faults->trace, &attempt->seen);
+    return true;
+}
+
 /* With a service, the Region's copy crashes in place of the program, which is its user. */
 static void crash(struct door_call *call)
 {
@@ -234,7 +250,7 @@ static bool pass_stage(struct door_try *attempt)
         crash(call);
         return false;
     case DOOR_OVER:
-        if (strikes_answer(attempt, REQUEST_LOST_ANSWER))
+        if (loses_answer(faults, attempt))
             door_call_drop(call);
         else
             door_call_give(call);
@@ -267,7 +283,7 @@ void door_try_begin(struct door_call *call)
     door_trace_request(&faults->trace, exchange_request(call->exchange), call->region->id,
                        faults->paused || faults->healed, &attempt->seen);
     if (attempt->seen.opens && attempt->seen.call != NULL)
-        choose_step(&faults->run.story, attempt);
+        choose_step(faults, attempt);
     if (attempt->seen.opens)
         choose_rule(faults, attempt);
     if (attempt->seen.call != NULL || attempt->counted_by != 0)
@@ -286,6 +302,8 @@ void door_try_answered(struct door_try *attempt)
         struct buf detail cleanup(buf_deinit) = {0};
         door_trace_tell_missed(&call->door->faults.trace, &attempt->seen, &detail);
         door_try_struck(attempt, buf_text(&detail));
+        if (attempt->step != NULL)
+            door_followup_expect(&call->door->faults.trace, &attempt->seen, attempt->fault);
     }
     door_try_go_on(attempt);
 }

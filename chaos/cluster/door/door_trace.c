@@ -16,38 +16,13 @@
 /* What writes have done to a table, in door_trace.changed. */
 enum { CHANGED_ANY = 1 << 0, CHANGED_REPLACED = 1 << 1, CHANGED_DELETED = 1 << 2 };
 
-/* ---- Sets ---- */
-
-static const json_t *set_find(const json_t *set, uint64_t key)
-{
-    return json_object_getn(set, (const char *)&key, sizeof(key));
-}
-
-/* 0 if it is absent. */
-static uint32_t set_get(const json_t *set, uint64_t key)
-{
-    return (uint32_t)json_integer_value(set_find(set, key));
-}
-
-static void set_put(json_t **set, uint64_t key, uint32_t value)
-{
-    if (*set == NULL)
-        *set = json_object();
-    if (json_object_size(*set) == DOOR_TRACE_SET_MAX)
-        json_object_clear(*set);
-    json_object_setn_new_nocheck(*set, (const char *)&key, sizeof(key), json_integer(value));
-}
-
-static void set_remove(json_t *set, uint64_t key)
-{
-    json_object_deln(set, (const char *)&key, sizeof(key));
-}
-
 void door_trace_forget_items(struct door_trace *trace)
 {
     json_decref(steal(&trace->written));
     json_decref(steal(&trace->changed));
     json_decref(steal(&trace->writers));
+    json_decref(steal(&trace->expected));
+    json_decref(steal(&trace->sample_keys));
     json_decref(steal(&trace->untold_body));
     trace->untold = NULL;
 }
@@ -57,6 +32,8 @@ void door_trace_restart(struct door_trace *trace, bool traces)
     door_trace_forget_items(trace);
     json_decref(trace->open);
     json_decref(trace->created);
+    json_decref(trace->creations);
+    json_decref(trace->schemas);
     json_decref(trace->numbers);
     arena_deinit(&trace->texts);
     free(trace->trace.calls);
@@ -89,13 +66,26 @@ static void name_in_story(const struct door_trace *trace, struct bytes table,
         ret[0] = 0;
 }
 
+enum naming { BY_NAME, BY_KEYS, BY_NUMBER }; /* of a table that the program has created */
+
+static void name_in_shape(const struct door_trace *trace, struct bytes table, enum naming naming,
+                          char ret[TABLE_NAME_BYTES_MAX + 1])
+{
+    name_in_story(trace, table, ret);
+    if (ret[0] == '#' && naming == BY_NAME)
+        snprintf(ret, TABLE_NAME_BYTES_MAX + 1, "%.*s", (int)table.len, (const char *)table.at);
+    else if (ret[0] == '#' && naming == BY_KEYS)
+        snprintf(ret, TABLE_NAME_BYTES_MAX + 1, "=%x", set_get(trace->schemas, hash_on(0, table)));
+}
+
 /* Neither the number nor the order of equal parts changes a shape. */
-static uint64_t shape_of(const struct door_trace *trace, const struct trace_try *attempt)
+static uint64_t shape_of(const struct door_trace *trace, const struct trace_try *attempt,
+                         enum naming naming)
 {
     uint64_t parts[TAIL_ITEMS_MAX], shape = hash_on(0, bytes_text(op_name(attempt->operation)));
     for (uint32_t i = 0; i < attempt->targets.count; i++) {
         char table[TABLE_NAME_BYTES_MAX + 1];
-        name_in_story(trace, attempt->targets.at[i].table, table);
+        name_in_shape(trace, attempt->targets.at[i].table, naming, table);
         parts[i] = call_name_shape(&attempt->targets.at[i], table);
         uint32_t first = 0;
         while (parts[first] != parts[i])
@@ -135,7 +125,9 @@ static struct call *add_call(struct door_trace *trace, const struct trace_try *a
     *call = (struct call){
         .point = {region, attempt->operation, bytes_copy_text(&trace->texts, bytes_text(least)),
                   number},
-        .shape = shape_of(trace, attempt),
+        .named_shape = shape_of_hash(shape_of(trace, attempt, BY_NAME)),
+        .keyed_shape = shape_of_hash(shape_of(trace, attempt, BY_KEYS)),
+        .numbered_shape = shape_of(trace, attempt, BY_NUMBER),
         .table = bytes_copy_text(&trace->texts, first->table),
         .index = door_trace_text(trace, bytes_text(json_get_text_or(first->part, "IndexName", ""))),
         .key = key_text(trace, json_object_get(first->part, "Key")),
@@ -202,6 +194,7 @@ void door_trace_request(struct door_trace *trace, const struct http_request *req
     if (ret->call != NULL) {
         struct bytes tries = http_request_header(request, "amz-sdk-request");
         ret->index = ret->call->try_count++;
+        ret->body_hash = ret->writes ? hash_on(0, request->body) : 0;
         ret->call->may_retry |=
             text_take_prefix(&tries, "attempt=1; max=") && !bytes_is(tries, "1");
     }
@@ -377,6 +370,8 @@ static void note_creation(struct door_trace *trace, const struct trace_try *atte
     uint64_t table = hash_on(0, body_table_name(name));
     if (set_find(trace->created, table) == NULL)
         set_put(&trace->created, table, (uint32_t)json_object_size(trace->created) + 1);
+    set_put(&trace->creations, table, set_get(trace->creations, table) + 1);
+    set_put(&trace->schemas, table, call_name_schema(attempt->targets.root));
 }
 
 /* The errors as the client gets them: the failed condition of an INSERT has a name of its own. */

@@ -10,11 +10,8 @@
  * retry. */
 
 #include "chaos/cluster/door/call_name.h"
-#include "chaos/explore/trace.h"
+#include "chaos/cluster/door/door_set.h"
 #include "net/server.h"
-
-/* Of each of the sets below. A set that is full begins anew. */
-enum { DOOR_TRACE_SET_MAX = 2 * TRACE_CALLS_MAX };
 
 struct door_trace {
     struct trace trace; /* `calls` is NULL outside a run, and does not move within one */
@@ -23,12 +20,16 @@ struct door_trace {
     /* A struck call that has written, and whose client has had no answer; its body. Or NULL. */
     struct call *untold;
     json_t *untold_body;
-    /* JSON objects serve as hash tables. */
-    json_t *open;    /* calls that may be sent again -> their place in the trace from 1, or 0 */
-    json_t *created; /* tables -> their place in the order of creation */
-    json_t *numbers; /* Region, operation and table -> the calls so far */
-    json_t *written; /* items -> the place of the call that has last tried to write them */
-    json_t *changed; /* items -> a hash of their last version; tables -> what writes have done */
+    json_t *sample_keys; /* an object: the names of tables -> the key of one item */
+    /* Sets of door_set.h. */
+    json_t *expected;  /* of door_followup.c */
+    json_t *open;      /* calls that may be sent again -> their place in the trace from 1, or 0 */
+    json_t *created;   /* tables -> their place in the order of creation */
+    json_t *creations; /* tables -> how often they were created */
+    json_t *schemas;   /* created tables -> a hash of their keys and indexes */
+    json_t *numbers;   /* Region, operation and table -> the calls so far */
+    json_t *written;   /* items -> the place of the call that has last tried to write them */
+    json_t *changed;   /* items -> a hash of their last version; tables -> what writes have done */
     json_t
         *writers; /* items -> their last writer's Region; tables -> the only one, or UINT32_MAX */
 };
@@ -43,7 +44,8 @@ struct trace_try {
     uint32_t index;    /* among the tries of that call */
     /* One bit for each enum request_fault. Until the answer: the kinds that may fit. */
     unsigned fits;
-    uint64_t identity; /* the key in door_trace.open; 0: it is no request on items */
+    uint64_t identity;  /* the key in door_trace.open; 0: it is no request on items */
+    uint64_t body_hash; /* of a write that is a try of a point */
     bool has_id;
 
     /* Of the Region's answer. */

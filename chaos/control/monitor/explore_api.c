@@ -14,8 +14,10 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-/* A run may take RUN_FACTOR times as long as the first, and RUN_EXTRA_MS more. */
-enum { RUN_FACTOR = 10, RUN_EXTRA_MS = 30000 };
+/* A run may take RUN_FACTOR times as long as the first, and RUN_EXTRA_MS more. Each struck call
+ * adds RUN_FAULT_MS, the longest pause before the first retry of an SDK. */
+enum { RUN_FACTOR = 10, RUN_EXTRA_MS = 30000, RUN_FAULT_MS = 1000 };
+enum { QUOTA_RETRIES = 35 }; /* that the quota of the SDK for JavaScript holds, at least */
 enum { NS_PER_MS = 1000000 };
 enum { QUIET_POLL_MS = 2, QUIET_MS_MAX = 10000 }; /* the wait for requests that are under way */
 enum { SETTLE_MS_MAX = 2000, CONVERGE_MS_MAX = 60000 }; /* before a search; before a check */
@@ -31,6 +33,7 @@ struct explore_api {
     struct planner *planner; /* NULL: there is no search */
     bool pushed;             /* its data is the cluster's baseline */
     uint64_t began_ms, first_run_ms;
+    uint64_t failed_retries; /* in all searches, since a client may outlive them */
 
     struct run {
         uint64_t number;
@@ -87,6 +90,8 @@ static void take_result(struct explore_api *api, struct control_request *request
     }
     if (api->run.abandoned && result.end == PLANNER_TIMED_OUT)
         result.end = PLANNER_ABANDONED;
+    api->failed_retries += trace_failed_retries(door_run_trace(api->door));
+    result.quota_spent = api->failed_retries >= QUOTA_RETRIES;
     planner_record(api->planner, door_run_trace(api->door), &result);
     end_run(api);
     control_reply(request, planner_progress(api->planner));
@@ -138,8 +143,10 @@ static uint64_t run_ms_max(const struct explore_api *api)
 static void on_run_timer(uv_timer_t *timer)
 {
     struct explore_api *api = timer->data;
-    uint64_t retrying_ms = door_run_trace(api->door)->retrying_ns / NS_PER_MS;
-    uint64_t deadline_ms = api->run.began_ms + run_ms_max(api) + retrying_ms, at_ms = now_ms();
+    const struct trace *trace = door_run_trace(api->door);
+    uint64_t retrying_ms = trace->retrying_ns / NS_PER_MS, at_ms = now_ms();
+    uint64_t deadline_ms = api->run.began_ms + run_ms_max(api) + retrying_ms +
+                           (uint64_t)RUN_FAULT_MS * trace->struck_count;
     api->run.abandoned = at_ms < deadline_ms && retrying_ms > api->search.time_ms;
     if (at_ms < deadline_ms && !api->run.abandoned) {
         uv_timer_start(timer, on_run_timer, deadline_ms - at_ms, 0);

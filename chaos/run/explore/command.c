@@ -4,7 +4,10 @@
 
 #include "chaos/run/explore/command.h"
 
+#include <errno.h>
+
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/value.h"
 #include "chaos/explore/report.h"
@@ -27,6 +30,8 @@ static bool check_cluster(const struct explore_arguments *arguments,
     if (arguments->jobs > 1 && json_array_size(setting->places) > 0)
         return text_fail(error, "with --jobs, each job has a cluster of its own: leave out --port, "
                                 "--control and --data");
+    if (arguments->results != NULL && (arguments->jobs > 1 || *arguments->results == 0))
+        return text_fail(error, "--results: expected the file of one job, so leave out --jobs");
     if (arguments->replay != NULL && (arguments->jobs > 1 || arguments->shard.count > 0))
         return text_fail(error, "--replay makes one run: leave out --jobs and --shard");
     return arguments->shard.count <= EXPLORE_SHARDS_MAX ||
@@ -54,6 +59,9 @@ static void describe(const struct explore_arguments *arguments, struct job_plan 
     json_t *options = json_copy(plan->setting->options), *program = json_array();
     json_t *before = json_pack("[s, s]", "tidemark", "explore"), *after = json_pack("[s]", "--");
     add_option(options, "--check", arguments->check);
+    add_option(options, "--results", arguments->results);
+    if (arguments->strict)
+        add_word(options, "--strict");
     for (char **word = plan->program; *word != NULL; word++)
         add_word(program, *word);
     json_array_extend(before, options);
@@ -62,10 +70,11 @@ static void describe(const struct explore_arguments *arguments, struct job_plan 
     json_array_extend(after, program);
     json_object_set_new(ret_members, "program", program);
     json_object_set_new(ret_members, "options", options);
-    plan->search = json_pack(
-        "{s:b, s:I, s:I, s:{s:o, s:o}}", "restarts", true, "depth", (json_int_t)arguments->depth,
-        "runs", (json_int_t)((arguments->runs + arguments->jobs - 1) / arguments->jobs), "again",
-        "before", before, "after", after);
+    plan->search =
+        json_pack("{s:b, s:b, s:I, s:I, s:{s:o, s:o}}", "restarts", true, "strict",
+                  arguments->strict, "depth", (json_int_t)arguments->depth, "runs",
+                  (json_int_t)((arguments->runs + arguments->jobs - 1) / arguments->jobs), "again",
+                  "before", before, "after", after);
     if (arguments->replay != NULL)
         json_object_set_new(plan->search, "replay", json_string_nocheck(arguments->replay));
     if (arguments->faults != NULL) {
@@ -83,6 +92,20 @@ static bool take_time(const char *time, json_t *search, struct buf *error)
         (!value_time(bytes_text(time), &ns) || ns < 1000000 || ns / 1000000 > SEARCH_TIME_MS_MAX))
         return text_fail(error, "--time: expected a time such as 90s or 10m, from 1ms to 7 days");
     json_object_set_new(search, "time_ms", json_integer((json_int_t)(ns / 1000000)));
+    return true;
+}
+
+static bool take_accepted(const char *path, json_t *search, struct buf *error)
+{
+    struct buf text cleanup(buf_deinit) = {0}, why cleanup(buf_deinit) = {0};
+    struct accept accept cleanup(accept_deinit) = {0};
+    if (path == NULL)
+        return true;
+    if (!file_read(path, ACCEPT_BYTES_MAX + 1, &text))
+        return text_fail(error, "--accept %s: %s", path, strerror(errno));
+    if (!accept_read(buf_view(&text), &why, &accept))
+        return text_fail(error, "--accept %s: %s", path, buf_text(&why));
+    json_object_set_new(search, "accept", json_string(buf_text(&text)));
     return true;
 }
 
@@ -123,6 +146,7 @@ int explore_run(const struct explore_arguments *arguments, const struct explore_
     struct job_plan plan = {.setting = setting,
                             .program = program,
                             .check = arguments->check,
+                            .results = arguments->results,
                             .shard = arguments->shard,
                             .job_count = (uint32_t)arguments->jobs,
                             .echo = arguments->replay == NULL ? NULL
@@ -133,7 +157,8 @@ int explore_run(const struct explore_arguments *arguments, const struct explore_
     json_t *search cleanup(json_release) = plan.search;
     if (out != NULL && *out == 0)
         return terminal_refuse("--out: expected a directory");
-    if (!check_cluster(arguments, setting, &error) || !take_time(arguments->time, search, &error))
+    if (!check_cluster(arguments, setting, &error) || !take_time(arguments->time, search, &error) ||
+        !take_accepted(arguments->accept, search, &error))
         return terminal_refuse(buf_text(&error));
     json_t *empty cleanup(json_release) = plan.empty_report = check_search(search, &error);
     if (empty == NULL || !program_can_start(program[0], &error))

@@ -125,6 +125,7 @@ static void take_report(struct job *job, json_t *report)
     json_t *listed cleanup(json_release) = json_object();
     json_decref(job->report);
     job->report = json_incref(report);
+    json_array_append(json_object_get(report, "notes"), job->note);
     if (job->run.failed)
         keep_output(job, json_get_text(job->run.order, "story"));
     for (enum explore_list list = 0; list < EXPLORE_HAZARDS; list++) {
@@ -188,11 +189,17 @@ static void on_progress(struct job *job, json_t *progress)
         go_on(job);
 }
 
+static bool has_failed_tests(const struct job *job)
+{
+    return json_array_size(json_object_get(job->run.results, "tests")) > 0;
+}
+
 static void give_result(struct job *job, enum planner_end end)
 {
     const struct program *program = &job->program;
     struct buf message cleanup(buf_deinit) = {0};
-    job->run.failed = end != PLANNER_PASSED;
+    json_t *body = job->run.results != NULL ? json_copy(job->run.results) : json_object();
+    job->run.failed = end != PLANNER_PASSED || has_failed_tests(job);
     if (job->run.failed && program->output.len > program->newest)
         message_pick(
             bytes_make(program->output.at + program->newest, program->output.len - program->newest),
@@ -200,15 +207,36 @@ static void give_result(struct job *job, enum planner_end end)
     if (end == PLANNER_CHECK_FAILED && job->run.timed_out)
         buf_printf(&message, "%s(The check did not end in time, and was killed.)",
                    message.len > 0 ? "\n" : "");
-    ask(job, "POST", "/v1/explore/result",
-        json_pack("{s:s, s:s}", "end", planner_end_name(end), "message", buf_text(&message)),
-        on_progress);
+    json_object_update_new(
+        body, json_pack("{s:s, s:s}", "end", planner_end_name(end), "message", buf_text(&message)));
+    ask(job, "POST", "/v1/explore/result", body, on_progress);
 }
 
-static bool start(struct job *job, enum job_stage stage, char *const *argv)
+/* False: the first run has written a file of --results that is refused. After any other mishap the
+ * run is judged by its exit code. */
+static bool take_results(struct job *job)
+{
+    struct buf why cleanup(buf_deinit) = {0};
+    const struct runner *runner = &job->runner;
+    bool is_first = json_get_integer(job->run.order, "run") == 1;
+    job->run.results = runner_results(runner, &why);
+    if (why.len > 0 && is_first && runner->is_given)
+        return text_fail(&job->error, "--results %s: %s", runner->path, buf_text(&why));
+    if (job->note == NULL && why.len > 0)
+        job->note = json_sprintf("The runner's file of results could not be read in a run, so "
+                                 "that run names no tests: %s.",
+                                 buf_text(&why));
+    else if (job->run.results == NULL && is_first && runner->is_expected)
+        job->note = json_string("The runner wrote no file of results, so findings name no tests. "
+                                "Have it write JUnit's XML, and give that file to --results.");
+    return true;
+}
+
+static bool start(struct job *job, enum job_stage stage, char *const *argv,
+                  const struct text_list *environment)
 {
     job->stage = stage;
-    if (program_start(&job->program, argv, job->environment.at, &job->error))
+    if (program_start(&job->program, argv, environment->at, &job->error))
         return true;
     stop(job);
     return false;
@@ -227,7 +255,7 @@ static void on_healed(struct job *job, json_t *answer)
     struct text_list words cleanup(text_list_deinit) = {0};
     text_list_extend(&words, "/bin/sh", "-c", job->plan->check, NULL);
     job->run.check_began_ms = uv_now(&job->loop->uv);
-    if (start(job, JOB_CHECK, words.at))
+    if (start(job, JOB_CHECK, words.at, &job->environment))
         uv_timer_start(&job->check_timer, on_check_timer,
                        job->check_ms_max > 0 ? job->check_ms_max
                                              : json_get_whole(job->run.order, "timeout_ms"),
@@ -240,7 +268,9 @@ static void on_check_ended(struct job *job, int code)
     if (job->check_ms_max == 0)
         job->check_ms_max =
             CHECK_FACTOR * (uv_now(&job->loop->uv) - job->run.check_began_ms) + CHECK_EXTRA_MS;
-    give_result(job, code == 0 ? PLANNER_PASSED : PLANNER_CHECK_FAILED);
+    give_result(job, code != 0            ? PLANNER_CHECK_FAILED
+                     : job->run.code != 0 ? PLANNER_FAILED
+                                          : PLANNER_PASSED);
 }
 
 static void on_event(void *context, const struct http_answer *answer)
@@ -267,7 +297,8 @@ static void start_program(struct job *job)
     const struct client_call call = {bytes_literal("GET"), .path = bytes_text(path.text)};
     job->run.crashed = false;
     cancel(&job->wait);
-    if (start(job, JOB_PROGRAM, job->plan->program))
+    runner_begin(&job->runner);
+    if (start(job, JOB_PROGRAM, job->runner.words.at, &job->runner.environment))
         job->wait = client_send(job->client, &call, on_event, job);
 }
 
@@ -284,11 +315,14 @@ static void on_program_ended(struct program *program, int code)
         if (program->echo != NULL)
             fputs("tidemark: the fault has killed the program, and starts it again\n", stderr);
         start_program(job);
-    } else if (code != 0) {
-        give_result(job, job->run.timed_out ? PLANNER_TIMED_OUT : PLANNER_FAILED);
-    } else if (job->plan->check == NULL) {
-        give_result(job, PLANNER_PASSED);
-    } else {
+    } else if (code != 0 && job->run.timed_out) {
+        give_result(job, PLANNER_TIMED_OUT);
+    } else if (!take_results(job)) {
+        stop(job);
+    } else if (job->plan->check == NULL || (code != 0 && !has_failed_tests(job))) {
+        give_result(job, code != 0 ? PLANNER_FAILED : PLANNER_PASSED);
+    } else { /* the failed tests may be some that the search leaves out */
+        job->run.code = code;
         job->run.timed_out = false;
         ask(job, "POST", "/v1/explore/heal", NULL, on_healed);
         job->stage = JOB_HEALING;
@@ -301,7 +335,12 @@ static void on_next(struct job *job, json_t *order)
         finish(job);
         return;
     }
+    if (job->program.echo != NULL && json_has_text(order, "story", "")) {
+        fputs("tidemark: a run without the fault shows which tests fail anyway\n", stderr);
+        job->program.echo = NULL;
+    }
     json_decref(job->run.order);
+    json_decref(job->run.results);
     job->run = (struct job_run){.order = json_incref(order)};
     program_forget_output(&job->program);
     check(ftruncate(job->log, 0) == 0);
@@ -332,6 +371,8 @@ static void on_line(void *context, struct bytes line)
                                             .tls = tls != NULL,
                                             .explores = true},
                      &job->environment);
+    runner_init(&job->runner, job->plan->program, &job->environment, job->plan->results,
+                job->own_results);
     job->client = client_new(
         job->loop, &(struct client_config){control, .answer_bytes_max = ANSWER_BYTES_MAX});
 }
@@ -391,7 +432,11 @@ void job_start(struct job *job, const struct job_plan *plan, uint32_t index, str
 {
     static const char *const variables[] = {CONFIG_VARIABLE_PREFIX "*", NULL}; /* options by now */
     struct text_list words cleanup(text_list_deinit) = {0};
-    *job = (struct job){.plan = plan, .index = index, .loop = loop, .outputs = json_object()};
+    *job = (struct job){.plan = plan,
+                        .index = index,
+                        .loop = loop,
+                        .outputs = json_object(),
+                        .own_results = text_new("%s.results", data)};
     program_init(&job->program, loop, plan->echo, on_program_ended);
     check(uv_timer_init(&loop->uv, &job->check_timer) == 0);
     job->check_timer.data = job;
@@ -424,13 +469,16 @@ void job_interrupt(struct job *job)
 void job_close(struct job *job)
 {
     check(job->stage == JOB_OVER);
-    json_t *owned[] = {job->progress, job->report, job->outputs, job->run.order};
+    json_t *owned[] = {job->progress, job->report,    job->outputs,
+                       job->note,     job->run.order, job->run.results};
     for (size_t i = 0; i < array_len(owned); i++)
         json_decref(owned[i]);
     if (job->client != NULL)
         client_free(job->client);
     buf_deinit(&job->error);
     text_list_deinit(&job->environment);
+    runner_deinit(&job->runner);
+    free(job->own_results);
     file_close(&job->log);
     program_close(&job->program);
     uv_close((uv_handle_t *)&job->check_timer, NULL);

@@ -8,16 +8,17 @@
 #include "chaos/base/text/text.h"
 #include "chaos/run/explore/command.h"
 #include "chaos/run/explore/program.h"
+#include "chaos/run/explore/runner.h"
 #include "net/client.h"
 
 /* What all jobs have in common. */
 struct job_plan {
     const struct explore_setting *setting;
     char **program;
-    const char *check;        /* may be NULL */
-    json_t *search;           /* the body of POST /v1/explore, without the shard */
-    json_t *empty_report;     /* of a job that has made no run */
-    struct share_place shard; /* of all jobs together; count 0: the whole search */
+    const char *check, *results; /* may be NULL */
+    json_t *search;              /* the body of POST /v1/explore, without the shard */
+    json_t *empty_report;        /* of a job that has made no run */
+    struct share_place shard;    /* of all jobs together; count 0: the whole search */
     uint32_t job_count;
     FILE *echo; /* gets the program's output; may be NULL */
 };
@@ -48,13 +49,18 @@ struct job {
     int log;                 /* the cluster's standard error */
     struct client *client;
     struct text_list environment;
+    struct runner runner;
+    char *own_results; /* the path for the runner's file, unless the user has named one */
+    json_t *note;      /* the first on that file; may be NULL */
     struct client_request *request, *wait; /* NULL: none is under way */
     void (*then)(struct job *job, json_t *answer);
     uv_timer_t check_timer;
     uint64_t check_ms_max; /* 0: no check has ended yet */
     bool interrupted;
     struct job_run {
-        json_t *order; /* the answer of /v1/explore/next */
+        json_t *order;   /* the answer of /v1/explore/next */
+        json_t *results; /* of results_read; NULL: none */
+        int code;        /* of the program */
         bool crashed, timed_out, failed;
         uint64_t check_began_ms;
     } run;

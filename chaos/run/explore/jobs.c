@@ -27,6 +27,7 @@ struct jobs {
     struct signals signals;
     uv_timer_t timer;
     bool shows_progress;
+    uint64_t began_ms;
 };
 
 /* ---- While they run ---- */
@@ -46,6 +47,19 @@ static uint64_t sum_progress(const struct jobs *jobs, const char *member)
     return sum;
 }
 
+/* At the pace so far, until the stories, the runs or the time are used up. */
+static uint64_t seconds_left(const struct jobs *jobs, uint64_t runs, uint64_t untried)
+{
+    uint64_t spent_ms = uv_now(&jobs->loop.uv) - jobs->began_ms;
+    uint64_t time_ms = json_get_whole(jobs->plan->search, "time_ms");
+    uint64_t budget = json_get_whole(jobs->plan->search, "runs") * jobs->plan->job_count;
+    uint64_t runs_left = runs >= budget ? 0 : untried < budget - runs ? untried : budget - runs;
+    uint64_t left_ms = spent_ms / runs * runs_left;
+    if (spent_ms + left_ms > time_ms)
+        left_ms = spent_ms < time_ms ? time_ms - spent_ms : 0;
+    return left_ms / 1000;
+}
+
 static void on_tick(uv_timer_t *timer)
 {
     struct jobs *jobs = timer->data;
@@ -54,13 +68,16 @@ static void on_tick(uv_timer_t *timer)
         program_read(&jobs->at->program);
     if (!jobs->shows_progress || jobs->at->progress == NULL)
         return;
-    if (runs < 2 * (uint64_t)jobs->plan->job_count)
+    if (runs < 2 * (uint64_t)jobs->plan->job_count) {
         show_progress("running the program without a fault");
-    else
-        show_progress(text_phrase("%s, %s, %s to try", text_counted(runs, "run").text,
-                                  text_counted(sum_progress(jobs, "findings"), "finding").text,
-                                  text_count(untried).text)
-                          .text);
+        return;
+    }
+    unsigned left = (unsigned)seconds_left(jobs, runs, untried);
+    show_progress(text_phrase("%s, %s, %s to try, about %u:%02u left",
+                              text_counted(runs, "run").text,
+                              text_counted(sum_progress(jobs, "findings"), "finding").text,
+                              text_count(untried).text, left / 60, left % 60)
+                      .text);
 }
 
 static void on_signal(void *context, int number)
@@ -124,6 +141,7 @@ static json_t *run_in(const char *directory, const struct job_plan *plan, json_t
                         .at = xcalloc(plan->job_count, sizeof(struct job)),
                         .shows_progress = plan->echo == NULL && isatty(STDERR_FILENO)};
     loop_init(&jobs.loop);
+    jobs.began_ms = uv_now(&jobs.loop.uv);
     loop_on_round(&jobs.loop, on_round, &jobs);
     signals_init(&jobs.signals, &jobs.loop, on_signal, &jobs);
     check(uv_timer_init(&jobs.loop.uv, &jobs.timer) == 0);

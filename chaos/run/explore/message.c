@@ -135,6 +135,9 @@ static const struct form {
      .first = true},
     /* Vitest */
     {"^ +Test Files ", "^ FAIL  ", "^[^ ]", "^ ❯ |^- Expected|^⎯", .first = true},
+    /* Mocha, whose message follows the lines of the test's title */
+    {"^ +[0-9]+ failing$", "^ +[0-9]+ failing$", "^ +[A-Za-z]*(Error|Exception)[^:]*: ",
+     "^ +\\+ expected - actual|" FRAME, .first = true},
     /* node:test, as TAP and as `spec` */
     {"^TAP version", "^ *not ok ", "^ +error: ", "^ +(code|stack|name): |^ +\\.\\.\\.$",
      "^ +error: (\\|-?)?", .first = true},
@@ -145,7 +148,7 @@ static const struct form {
      .backward = true},
     {"^ *--- FAIL: ", "^FAIL", GO_PLACE, "^[^ ]|^ *--- |" GO_PLACE, .first = true,
      .backward = true},
-    /* Python, and then Node, Mocha and Java */
+    /* Python, and then Node and Java */
     {.anchor = TRACEBACK, "^[^ ]", ".", .logged = true},
     {.anchor = FRAME, "^( {5})?(Exception in thread .* )?[A-Za-z0-9_.$]*(Error|Exception)"
                       "( \\[[A-Za-z_]+\\])?(:|$)", FRAME, .backward = true, .logged = true},
@@ -187,6 +190,18 @@ static void put_message(const struct lines *lines, const struct form *form, int 
     put_statement(lines, begin, to);
     if (form->logged && last >= end && strchr(" \t}", lines->at[last][0]) == NULL)
         put_line(lines->at[last], to);
+}
+
+void message_of_failure(struct bytes failure, struct buf *to)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    struct lines *lines = xmalloc(sizeof(*lines));
+    message_plain(failure, &text);
+    buf_append_u8(&text, 0);
+    split((char *)text.at, text.len - 1, lines);
+    if (lines->count > 0)
+        put_message(lines, &(struct form){.end = FRAME}, 0, to);
+    free(lines);
 }
 
 void message_pick(struct bytes output, struct buf *to)

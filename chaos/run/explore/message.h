@@ -11,5 +11,8 @@
 void message_plain(struct bytes output, struct buf *to);
 /* Appends a few lines of UTF-8, without a last newline. It may append nothing. */
 void message_pick(struct bytes output, struct buf *to);
+/* The same for what a runner has reported of one failed test: its first lines, without the stack.
+ */
+void message_of_failure(struct bytes failure, struct buf *to);
 
 #endif

@@ -2,15 +2,19 @@
 # SPDX-License-Identifier: Apache-2.0
 """`tidemark explore` finds a bug, replays it, splits its search, and leaves nothing behind."""
 
+import html
 import json
 import os
+import shlex
 import signal
 import subprocess
 import tempfile
 import unittest
 from pathlib import Path
+from xml.etree import ElementTree
+from xml.sax.saxutils import quoteattr
 
-from lib.cluster import DEADLINE, TIDEMARK, USA, authorization, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, authorization, main, wait_until
 from lib.processes import children_of, is_running
 
 TABLE = {"TableName": "points", "BillingMode": "PAY_PER_REQUEST",
@@ -66,7 +70,7 @@ class Command(unittest.TestCase):
         self.assertIn("1 of 2 shards is missing", self.run_words(2, TIDEMARK, "merge", "out"))
         self.search(0, "--shard", "2/2")
         self.run_words(1, TIDEMARK, "merge", "out")
-        self.assertEqual((self.found(), self.report()["stories"]), ([(STORY, "counted twice")], 2))
+        self.assertEqual((self.found(), self.report()["stories"]), ([(STORY, "counted twice")], 3))
 
     def test_a_crash_starts_the_program_again(self):
         self.search(1, "--faults", "crash")
@@ -82,11 +86,47 @@ class Command(unittest.TestCase):
         self.assertIn("no such program", self.run_words(2, *EXPLORE, "--", "no-such-program"))
         self.assertEqual([path.name for path in self.home.iterdir() if path.is_dir()], ["tmp"])
 
+    def test_a_file_of_results_names_the_tests(self):
+        name = "adds <b>\u202e$(id) # 1"
+        (self.home / "the test.sh").write_text(
+            f"({COUNTER}) || failure='<failure message=\"twice &#x9b;\"/>'\n"
+            f"printf '<testsuite><testcase name=%s>%s</testcase><testcase name=\"b\"/></testsuite>' "
+            f"{shlex.quote(quoteattr(name))} \"$failure\" >results.xml")
+        text = self.search(1, "--results", "results.xml")
+        name = name.replace("\u202e", "\ufffd")
+        self.assertEqual(self.report()["findings"][0]["tests"], [{"name": name, "said": "twice \ufffd"}])
+        self.assertIn(name, ElementTree.parse(self.home / "out/junit.xml").find(".//failure").text)
+        self.assertIn(f"<code>{html.escape(name)}</code>", (self.home / "out/report.html").read_text())
+        (self.home / "accepted").write_text(text.partition("accept: ")[2].partition("\n")[0] + "\n- gone\n")
+        text = self.search(0, "--results", "results.xml", "--accept", "accepted")
+        self.assertRegex(text, "Accepted: 1 finding.*\nThis accepted line has matched nothing: - gone\n")
+
+    def test_wrong_files_are_refused_by_name(self):
+        for why, script in (("broken in line 2", "echo '<testsuite>' >r"), ("more than 64 MiB", "truncate -s 1G r"),
+                            ("not a regular file", "mkfifo r")):
+            self.assertRegex(self.run_words(2, *EXPLORE, "--results", "r", "--", "sh", "-c", script),
+                             f"--results r: .*{why}")
+            (self.home / "r").unlink()
+        self.assertIn("--accept points.json: line 1: ", self.search(2, "--accept", "points.json"))
+        self.assertIn("wrote no file of results", self.search(1, "--results", "points.json"))
+
+    def test_a_hazard_fails_a_strict_search(self):
+        (self.home / "the test.sh").write_text(f"({COUNTER}) || true")
+        self.assertIn("1 hazard", self.search(0, "--res"))  # a release took that for --restart-crashed
+        self.assertIn("accept: lost-answer@", self.search(1, "--strict"))
+
+    def test_a_search_that_cannot_begin_says_why(self):
+        self.assertIn("No story was tried", self.search(3, "--runs", "2"))
+        self.assertIn("needs --port", self.run_words(3, *EXPLORE, "--", "false"))
+        self.assertIn(f"give --regions {USA}", self.search(3, "--regions", EUROPE))
+
     def test_the_message_is_the_test_s_own(self):
         node = "require('assert').ok(false, 'four')"
         for said, *program in (("AssertionError: four", "/usr/bin/python3", "-c", "assert False, 'four'"),
                                ("AssertionError [ERR_ASSERTION]: four", "node", "-e", node),
                                ("four", "node", "-e", f"require('node:test')('t', () => {{ {node} }})"),
+                               ("AssertionError: four", "sh", "-c", "printf '  1 failing\\n  1) a\\n       b:\\n"
+                                "      AssertionError: four\\n      + expected - actual\\n      -0\\n'; exit 1"),
                                ("four", "sh", "-c", "printf '__ pytest __\\nE%11sfour\\nx.py:1: Error\\n'; exit 1"),
                                ("y\ny\nfour", "sh", "-c", "yes | head -c 2000000; echo four; exit 1")):
             with self.subTest(program):

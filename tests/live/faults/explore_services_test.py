@@ -20,7 +20,7 @@ import unittest
 import boto3
 
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, Client, ClusterTest, main
-from explore import warehouse
+from programs.explore import warehouse
 
 HERE = PROGRAMS
 TABLES = os.path.join(HERE, "explore", "tables.yaml")

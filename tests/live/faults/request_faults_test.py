@@ -3,6 +3,7 @@
 """The faults at one request that lose no Region, as boto3 sees them: by command, in a search and in a scenario."""
 
 import gzip
+import itertools
 import json
 import os
 import subprocess
@@ -17,7 +18,7 @@ import boto3
 from botocore import xform_name
 from botocore.exceptions import ClientError, ConnectionClosedError
 
-from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, Unknown, authorization, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, ApiError, Client, Unknown, authorization, main, wait_until
 from lib.struck_calls import StruckCalls, key, tidemark
 
 ONE = {":one": {"N": "1"}}
@@ -234,14 +235,55 @@ class Kinds(StruckCalls):
         at_most_once = self.sdk(retries=0)
         self.assertEqual(self.helper.explore(count_twice, faults=["lost-answer"])["hazards"], [])
 
-    def test_a_retry_that_the_sdk_leaves_out_gives_no_verdict(self):
+    def test_a_retry_is_blamed_on_a_spent_quota_only_after_failed_retries(self):
+        def put(pk, tries, **members):
+            with suppress(Unknown, ApiError), closing(Client(USA, self.cluster.front)) as client:
+                client.call("PutItem", {"amz-sdk-request": tries, "amz-sdk-invocation-id": pk},
+                            TableName="points", Item=key(pk), **members)
+
         def search(tries):
-            def program():
-                with suppress(Unknown), closing(Client(USA, self.cluster.front)) as client:
-                    client.call("PutItem", {"amz-sdk-request": tries}, TableName="points", Item=key("a"))
-            return self.helper.explore(program, faults=["lost-answer"])
+            return self.helper.explore(lambda: put("a", tries), faults=["lost-answer"])
+        self.assertEqual(search("attempt=1; max=3")["untried"], 0)
+        with self.replay("lost-answer@all", "passed"):
+            for pk in range(70):
+                put(str(pk // 2), "attempt=1; max=3", ConditionExpression="attribute_not_exists(pk)")
         self.assertEqual(search("attempt=1; max=1")["untried"], 0)
-        self.assertRaisesRegex(tidemark.TidemarkError, "In 1 story, the SDK did not retry", search, "attempt=1; max=3")
+        self.assertRaisesRegex(tidemark.TidemarkError, "In 2 stories, the SDK did not retry",
+                               search, "attempt=1; max=3")
+
+    def test_a_wide_story_leaves_an_sdk_its_quota_of_retries(self):
+        def is_lost(table, pk):
+            with suppress(Unknown), closing(Client(USA, self.cluster.front)) as client:
+                return client.call("PutItem", {"amz-sdk-request": "attempt=1; max=3", "amz-sdk-invocation-id": pk},
+                                   TableName=table, Item=key(pk)) is None
+            return True
+        self.client().create("others")
+        with self.replay("lost-answer@all", "passed"):
+            self.assertEqual([is_lost("points", str(pk)) for pk in range(17)], [True] * 16 + [False])
+            self.assertEqual([is_lost("others", pk) for pk in "ab"], [True, False])
+            self.assertEqual([is_lost("points", pk) for pk in ("0", "1", "c", "d")], [False, False, True, False])
+
+    def test_dropped_keys_and_an_unread_page_are_hazards(self):
+        def write(sent_again):
+            puts = [{"PutRequest": {"Item": {**key(pk), "n": {"N": "1"}}}} for pk in "abcd"]
+            rest = sdk.batch_write_item(RequestItems={"points": puts})["UnprocessedItems"].get("points", [])
+            for put in rest[:sent_again]:
+                sdk.put_item(TableName="points", Item=put["PutRequest"]["Item"])
+
+        def read(pages):
+            for pk in "abc":
+                sdk.put_item(TableName="points", Item=key(pk))
+            list(itertools.islice(sdk.get_paginator("scan").paginate(TableName="points"), pages))
+        sdk = self.sdk()
+        for kind, program, told in (("unprocessed", lambda: write(1), ["never sent 2 keys again"]),
+                                    ("unprocessed", lambda: write(3), []),
+                                    ("short-page", lambda: read(1), ["never asked for the next page"]),
+                                    ("short-page", lambda: read(2), [])):
+            with self.subTest(kind=kind, told=told):
+                with self.replay(f"{kind}@all", "passed") as report:
+                    program()
+                self.assertEqual([hazard["text"].rpartition("The program ")[2][:-1] for hazard in report["hazards"]],
+                                 told)
 
     def test_a_search_marks_a_stale_read(self):
         def is_stale():
@@ -298,7 +340,7 @@ class Kinds(StruckCalls):
                 (EUROPE, "get_item", {"Key": key("b")}, 0), (EUROPE, "put_item", {"Item": key("a")}, 0),
                 (USA, "get_item", {"Key": key("a")}, 0), (USA, "scan", {}, 0)):
             with self.assertWarns(tidemark.TidemarkWarning) as warned:
-                self.helper.explore(lambda: program(region, operation, **members), runs=2)
+                self.helper.explore(lambda: program(region, operation, **members), runs=3)
             self.assertEqual(str(warned.warning).count("Not searched: slow replication."), notes, (region, operation))
 
     def test_a_fault_that_struck_nothing_says_so(self):

@@ -118,7 +118,7 @@ class Regions(StruckCalls):
         self.assertEqual(parts, {"x", "y", "z", "xy", "xz", "yz", "xyz"})
         puts.append(("lines", "w"))
         with self.assertWarnsRegex(Warning, "Not searched: some ways in which a transaction"):
-            self.helper.explore(transact, faults=["torn-transaction"], runs=2)
+            self.helper.explore(transact, faults=["torn-transaction"], runs=3)
 
     def test_a_search_plans_with_the_trace_and_counts_the_retries_of_a_dead_region(self):
         self.client().create("single")

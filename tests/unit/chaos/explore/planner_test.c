@@ -32,7 +32,8 @@ static struct call *play(const struct model *model, const struct story *story, u
     for (uint32_t i = 0; i < count; i++) {
         calls[i] = (struct call){
             .point = {region_id_find(bytes_literal("us-east-1")), OP_UPDATE_ITEM, "t-1", i + 1},
-            .shape = i * model->shape_count / count,
+            .named_shape = i * model->shape_count / count,
+            .keyed_shape = i * model->shape_count / count,
             .table = "t-1",
             .index = "",
             .key = "{\"id\":7}",
@@ -42,7 +43,7 @@ static struct call *play(const struct model *model, const struct story *story, u
             .try_count = 1,
             .detail = ""};
         for (uint32_t j = 0; j < story->count; j++) {
-            if (!point_equal(&calls[i].point, &story->steps[j].point))
+            if (!call_is_meant(&calls[i], story, j))
                 continue;
             calls[i].struck = &story->steps[j];
             calls[i].repeated = story->steps[j].kind == REQUEST_LOST_ANSWER;
@@ -67,16 +68,19 @@ static json_t *search(struct model *model, struct planner_options options)
         buf_printf(&model->stories, "|%s|", buf_text(&name));
         model->run++;
         uint32_t count = model->length != NULL ? model->length(model) : model->call_count;
-        const struct trace trace = {.calls = play(model, story, count),
-                                    .call_count = count,
-                                    .requests = count,
-                                    .single_tables = ""};
+        struct trace trace = {.calls = play(model, story, count),
+                              .call_count = count,
+                              .requests = count,
+                              .single_tables = ""};
+        calls_each(call, &trace)
+            trace.struck_count += call->struck != NULL;
         bool fails = model->fails != NULL
                          ? model->fails(model, buf_text(&name))
                          : model->failing != NULL &&
                                bytes_starts_with(buf_view(&name), bytes_text(model->failing));
-        planner_record(planner, &trace,
-                       &(struct planner_result){fails ? PLANNER_FAILED : PLANNER_PASSED, "4 != 3"});
+        planner_record(
+            planner, &trace,
+            &(struct planner_result){fails ? PLANNER_FAILED : PLANNER_PASSED, .message = "4 != 3"});
         free(trace.calls);
     }
     json_t *report = planner_report(planner);
@@ -108,15 +112,15 @@ static void finish(struct model *model, json_t *report)
 }
 
 #define AT(number) "@us-east-1:UpdateItem:t-1:" #number
+#define LOST(number) "|lost-answer" AT(number) "|"
 
 static void a_failure_is_replayed_and_grouped(void **state)
 {
     (void)state;
     struct model model = {3, 1, BIT(LOST_ANSWER) | BIT(REFUSED), .failing = "lost"};
     json_t *report = search(&model, (struct planner_options){0});
-    assert_true(has_run(&model, "|||||lost-answer" AT(1) "||lost-answer" AT(1) "||||lost-answer" AT(
-                                    1) "||refused"));
-    assert_int_equal(model.run, 2 + 6 + 3);
+    assert_string_equal(buf_text(&model.stories), "|||||lost-answer@all|" LOST(1) LOST(1) "||" LOST(
+                                                      1) LOST(2) LOST(3) "|refused" AT(1) "|");
     assert_int_equal(listed(report, "findings"), 1);
     assert_int_equal(json_get_integer(first(report, "findings"), "alike"), 2);
     assert_string_equal(
@@ -124,6 +128,15 @@ static void a_failure_is_replayed_and_grouped(void **state)
         "The answer to UpdateItem no. 1 on t-1 {\"id\":7} was lost. The SDK sent it "
         "again, and it was carried out twice.");
     assert_int_equal(json_get_integer(report, "untried") + listed(report, "hazards"), 0);
+    finish(&model, report);
+}
+
+static void a_trial_leaves_the_other_kinds_their_wide_stories(void **state)
+{
+    (void)state;
+    struct model model = {1, 1, BIT(LOST_ANSWER) | BIT(STALE_READ), .failing = "lost"};
+    json_t *report = search(&model, (struct planner_options){.runs = 4});
+    assert_true(has_run(&model, "stale-read@all") && !has_run(&model, "stale-read" AT(1)));
     finish(&model, report);
 }
 
@@ -141,11 +154,12 @@ static void every_shape_comes_within_a_small_budget(void **state)
 {
     (void)state;
     struct model model = {5000, 20, BIT(LOST_ANSWER) | BIT(REFUSED) | BIT(UNPROCESSED), .run = 0};
-    json_t *report = search(&model, (struct planner_options){.runs = 182});
+    json_t *report = search(&model, (struct planner_options){.runs = 124});
     const char *second = strstr(buf_text(&model.stories), AT(2) "|");
     assert_true(strstr(buf_text(&model.stories), "unprocessed" AT(4751) "|") < second);
     assert_true(has_run(&model, "unprocessed" AT(5000) "|") && !has_run(&model, AT(3) "|"));
-    assert_int_equal(json_get_integer(report, "untried"), 15000 - 180);
+    assert_int_equal(json_get_integer(report, "untried"), 2 + 10000 + 20 - 122);
+    assert_false(has_run(&model, "refused"));
     finish(&model, report);
 }
 
@@ -183,7 +197,7 @@ static uint32_t shrinks(const struct model *model)
 static void a_point_that_never_comes_is_not_tried(void **state)
 {
     (void)state;
-    struct model model = {0, 1, BIT(REFUSED), .length = shrinks};
+    struct model model = {0, 1, BIT(CONFLICT), .length = shrinks};
     json_t *report = search(&model, (struct planner_options){0});
     assert_int_equal(json_get_integer(report, "points"), 3);
     assert_int_equal(json_get_integer(report, "untried"), 1);
@@ -270,7 +284,9 @@ static void a_replay_is_one_run(void **state)
 static void mutated_stories_are_refused_or_kept(void **state)
 {
     (void)state;
-    static const char whole[] = "region-loss@eu-west-1:Query:#2:7:w5+torn-transaction" AT(1) ":p8";
+    static const char wholes[][96] = {
+        "region-loss@eu-west-1:Query:#2:7:w5+torn-transaction" AT(1) ":p8",
+        "stale-read@all-but:00000000000a,0123456789ab"};
     struct rng rng;
     uint32_t accepted = 0;
     rng_init(&rng, 1);
@@ -278,18 +294,19 @@ static void mutated_stories_are_refused_or_kept(void **state)
         struct arena arena cleanup(arena_deinit) = {0};
         struct buf error cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
         struct story story, again;
-        char mutated[sizeof(whole)];
-        memcpy(mutated, whole, sizeof(whole));
+        const char *whole = wholes[round / 6 % 2];
+        char mutated[sizeof(wholes[0])];
+        memcpy(mutated, whole, sizeof(mutated));
         for (int i = 0; i < round % 3; i++)
-            mutated[rng_below(&rng, sizeof(whole) - 1)] = "+:@#0w9p\0\xff"[rng_below(&rng, 10)];
-        size_t len = round % 2 == 0 ? sizeof(whole) - 1 : rng_below(&rng, sizeof(whole));
+            mutated[rng_below(&rng, strlen(whole))] = "+:@#0w9p\0\xff"[rng_below(&rng, 10)];
+        size_t len = round % 2 == 0 ? strlen(whole) : rng_below(&rng, strlen(whole) + 1);
         if (!story_parse(bytes_make(mutated, len), &arena, &error, &story)) {
-            assert_true(round > 0 && error.len > 0);
+            assert_true(round % 6 > 0 && error.len > 0);
             continue;
         }
         accepted++;
         story_write(&story, &text);
-        assert_true(round > 0 || bytes_is(buf_view(&text), whole));
+        assert_true(round % 6 > 0 || bytes_is(buf_view(&text), whole));
         assert_true(story_parse(buf_view(&text), &arena, &error, &again));
         assert_true(point_equal(&story.steps[0].point, &again.steps[0].point));
     }
@@ -300,6 +317,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_failure_is_replayed_and_grouped),
+        cmocka_unit_test(a_trial_leaves_the_other_kinds_their_wide_stories),
         cmocka_unit_test(a_passing_run_can_be_a_hazard),
         cmocka_unit_test(every_shape_comes_within_a_small_budget),
         cmocka_unit_test(a_failure_that_is_not_the_fault_s_is_no_finding),

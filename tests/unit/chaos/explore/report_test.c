@@ -148,7 +148,8 @@ static void test_shards_add_up(void **state)
         &error);
     json_t *expected cleanup(json_release) =
         report_with("{'runs': 62, 'stories': 54, 'harmless': 6, 'untried': 2, 'notes': ['x', 'y'], "
-                    "'findings': [" FINDING ", {'group': 'b2'}], 'hazards': [" FINDING "]}");
+                    "'findings': [" FINDING ", {'group': 'b2'}], 'hazards': [" FINDING "], "
+                    "'wide': 0, 'failing': [], 'accepted': [], 'accept_unmatched': []}");
     json_object_set_new(json_array_get(json_object_get(expected, "findings"), 0), "alike",
                         json_integer(4));
     assert_true(json_equal(sum, expected));

@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef EXPLORE_ACCEPT_H
+#define EXPLORE_ACCEPT_H
+
+/* Reads the file of accepted findings, and tells which of its lines have matched.
+ *
+ *   line   ID [TEST] ['#' REASON]
+ *
+ * A test's name may hold a '#'. So the reason is not cut off: a line names a test if the name is
+ * followed by nothing, or by blanks and "# ". */
+
+#include <jansson.h>
+
+#include "conflict/base/bytes.h"
+
+enum { ACCEPT_BYTES_MAX = 256 << 10 };
+#define ACCEPT_PLAIN_ID "-" /* of a test that fails without a fault */
+
+struct accept {  /* all zero: nothing is accepted */
+    json_t *ids; /* each id -> the rest of each of its lines -> whether it has matched */
+};
+
+/* False: `error` names the line. accept_deinit follows in both cases. */
+bool accept_read(struct bytes text, struct buf *error, struct accept *ret);
+void accept_deinit(struct accept *accept);
+bool accept_has_id(const struct accept *accept, const char *id);
+/* `test` is empty if it is not known. */
+bool accept_match(struct accept *accept, const char *id, const char *test);
+/* The lines that have matched nothing. With a `test`, only those that name it. The caller's. */
+json_t *accept_unmatched(const struct accept *accept, const char *test);
+
+#endif

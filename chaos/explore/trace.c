@@ -1,0 +1,29 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/explore/trace.h"
+
+bool call_is_meant(const struct call *call, const struct story *story, uint32_t step)
+{
+    if (story->wide) {
+        bool listed = shapes_has(&story->shapes, call->named_shape) ||
+                      (shapes_has(&story->shapes, call->keyed_shape) &&
+                       !shapes_has(&story->steady, call->named_shape));
+        return listed != story->all_but;
+    }
+    struct point by_name = call->point;
+    by_name.table = call->table;
+    return point_equal(&story->steps[step].point, &call->point) ||
+           point_equal(&story->steps[step].point, &by_name);
+}
+
+uint32_t trace_failed_retries(const struct trace *trace)
+{
+    uint32_t count = 0;
+    calls_each(call, trace) {
+        uint32_t kept = call->try_count < TRACE_TRIES_MAX ? call->try_count : TRACE_TRIES_MAX;
+        const struct call_try *last = &call->tries[kept > 0 ? kept - 1 : 0];
+        bool succeeded = last->told && last->error == API_OK;
+        if (call->try_count > 1)
+            count += call->try_count - 1 - succeeded;
+    }
+    return count;
+}

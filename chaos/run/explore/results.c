@@ -1,0 +1,280 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/run/explore/results.h"
+
+#include <expat.h>
+#include <regex.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/explore/planner.h"
+#include "chaos/run/explore/message.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/json/json.h"
+
+/* Later tests have no message, so that the result fits into one request of the control API. */
+enum { MESSAGES_BYTES_MAX = 64 << 10 };
+enum { FAILURE_BYTES_MAX = 16 << 10 }; /* of the text in which a message is sought */
+
+#define REPEATED "It passed only on a repeat."
+/* How a message begins if the runner has ended the test: Jest, Vitest (two), Mocha, pytest-timeout.
+ */
+#define TIMEOUTS                                                                                   \
+    "^([A-Za-z]+: )*(\"?Exceeded timeout of [0-9]|(Test|Hook) timed out in [0-9]|"                 \
+    "STACK_TRACE_ERROR|Timeout of [0-9]+ms exceeded|Timeout \\(?>[0-9])"
+
+struct results {
+    json_t *tests;
+    uint64_t passed_count, failed_count;
+    size_t message_bytes;
+    regex_t timeouts;
+};
+
+/* `group` is a file or a class. Either of the two names may be empty. */
+static void add_failed(struct results *results, const char *group, const char *name,
+                       struct bytes failure)
+{
+    struct buf whole cleanup(buf_deinit) = {0}, line cleanup(buf_deinit) = {0};
+    struct buf message cleanup(buf_deinit) = {0};
+    if (++results->failed_count > PLANNER_TESTS_MAX)
+        return;
+    if (strncmp(name, group, strlen(group)) != 0)
+        buf_printf(&whole, "%s%s", group, *name != 0 ? " > " : "");
+    buf_append_text(&whole, name);
+    text_line(whole.len > strspn(buf_text(&whole), " ") ? buf_view(&whole)
+                                                        : bytes_literal("(no name)"),
+              PLANNER_TEST_NAME_MAX, &line);
+    failure.len = failure.len < FAILURE_BYTES_MAX ? failure.len : FAILURE_BYTES_MAX;
+    message_of_failure(failure, &message);
+    results->message_bytes += message.len;
+    json_array_append_new(
+        results->tests,
+        json_pack("{s:s, s:s, s:b}", "name", buf_text(&line), "message",
+                  results->message_bytes <= MESSAGES_BYTES_MAX ? buf_text(&message) : "",
+                  "timed_out", regexec(&results->timeouts, buf_text(&message), 0, NULL, 0) == 0));
+}
+
+/* ---- JSON ---- */
+
+static struct bytes bytes_of(const json_t *text)
+{
+    return json_is_string(text) ? bytes_make(json_string_value(text), json_string_length(text))
+                                : bytes_literal("");
+}
+
+static const char *relative(const char *path, const char *directory)
+{
+    size_t len = strlen(directory);
+    return strncmp(path, directory, len) == 0 && path[len] == '/' ? path + len + 1 : path;
+}
+
+/* Jest counts a test's repeats. Vitest keeps the messages of its failed tries. A file that fails
+ * outside its tests stands for them. */
+static void read_jest_file(struct results *results, const json_t *file, const char *directory)
+{
+    const char *path = relative(json_get_text_or(file, "name", ""), directory);
+    uint64_t failed_before = results->failed_count;
+    json_each(test, json_object_get(file, "assertionResults")) {
+        const json_t *message = json_array_get(json_object_get(test, "failureMessages"), 0);
+        bool passed = json_has_text(test, "status", "passed");
+        bool repeated = passed && (message != NULL || json_get_number(test, "invocations") > 1);
+        if (repeated || json_has_text(test, "status", "failed"))
+            add_failed(results, path, json_get_text_or(test, "fullName", ""),
+                       repeated && message == NULL ? bytes_literal(REPEATED) : bytes_of(message));
+        else
+            results->passed_count += passed;
+    }
+    if (json_has_text(file, "status", "failed") && results->failed_count == failed_before)
+        add_failed(results, path, "", bytes_of(json_object_get(file, "message")));
+}
+
+static void read_mocha(struct results *results, const json_t *root, const char *directory)
+{
+    json_each(test, json_object_get(root, "failures"))
+        add_failed(results, relative(json_get_text_or(test, "file", ""), directory),
+                   json_get_text_or(test, "fullTitle", ""),
+                   bytes_of(json_object_get(json_object_get(test, "err"), "message")));
+    json_each(test, json_object_get(root, "passes")) {
+        if (json_get_number(test, "currentRetry") > 0)
+            add_failed(results, relative(json_get_text_or(test, "file", ""), directory),
+                       json_get_text_or(test, "fullTitle", ""), bytes_literal(REPEATED));
+        else
+            results->passed_count++;
+    }
+}
+
+/* Whether the escape of half a surrogate pair stands there, with one of these second digits. */
+static bool is_half(struct bytes text, size_t at, const char *digits)
+{
+    return at + 6 <= text.len && text.at[at] == '\\' && text.at[at + 1] == 'u' &&
+           (text.at[at + 2] | 0x20) == 'd' && strchr(digits, text.at[at + 3] | 0x20) != NULL;
+}
+
+/* A runner that cuts a message can leave half a pair, which jansson refuses. */
+static void replace_lone_halves(struct buf *json)
+{
+    const struct bytes text = buf_view(json);
+    for (size_t at = 0; at < text.len; at++) {
+        if (is_half(text, at, "89ab") && is_half(text, at + 6, "cdef"))
+            at += 11;
+        else if (is_half(text, at, "89abcdef"))
+            memcpy(json->at + ++at + 1, "fffd", 4);
+        else
+            at += text.at[at] == '\\';
+    }
+}
+
+static bool read_json(struct results *results, struct bytes text, const char *directory,
+                      struct buf *error)
+{
+    struct buf copy cleanup(buf_deinit) = {0};
+    json_error_t mistake;
+    buf_append_bytes(&copy, text);
+    replace_lone_halves(&copy);
+    json_t *root cleanup(json_release) = json_loadb(
+        (const char *)copy.at, copy.len, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &mistake);
+    if (root == NULL)
+        return text_fail(error, "its JSON is broken in line %d", mistake.line);
+    json_each(file, json_object_get(root, "testResults"))
+        read_jest_file(results, file, directory);
+    read_mocha(results, root, directory);
+    return json_is_array(json_object_get(root, "testResults")) ||
+           json_is_array(json_object_get(root, "failures")) ||
+           text_fail(error, "it is not the JSON of Jest, Vitest or Mocha");
+}
+
+/* ---- XML ---- */
+
+struct junit_reader {
+    struct results *results;
+    XML_Parser parser;
+    const char *refusal;
+    bool has_root, failed, skipped, collects;
+    struct buf group, name, failure; /* of the present testcase */
+};
+
+static const char *find_attribute(const char **attributes, const char *name)
+{
+    for (; *attributes != NULL; attributes += 2)
+        if (strcmp(attributes[0], name) == 0)
+            return attributes[1];
+    return "";
+}
+
+static void refuse(struct junit_reader *reader, const char *refusal)
+{
+    reader->refusal = refusal;
+    XML_StopParser(reader->parser, XML_FALSE);
+}
+
+/* Entities can only be declared there, so none is ever expanded or fetched. */
+static void on_doctype(void *reader, const char *name, const char *system_id, const char *public_id,
+                       int has_subset)
+{
+    (void)name, (void)system_id, (void)public_id, (void)has_subset;
+    refuse(reader, "it has a DOCTYPE, which JUnit's XML has not");
+}
+
+/* Surefire writes flakyFailure and flakyError for the failed tries of a test that has passed. */
+static bool is_failure(const char *element)
+{
+    static const char *const names[] = {"failure", "error", "flakyFailure", "flakyError"};
+    for (size_t i = 0; i < array_len(names); i++)
+        if (strcmp(element, names[i]) == 0)
+            return true;
+    return false;
+}
+
+static void on_start(void *context, const char *element, const char **attributes)
+{
+    struct junit_reader *reader = context;
+    if (!reader->has_root && strcmp(element, "testsuites") != 0 &&
+        strcmp(element, "testsuite") != 0)
+        refuse(reader, "its XML is not JUnit's");
+    reader->has_root = true;
+    reader->skipped |= strcmp(element, "skipped") == 0;
+    if (strcmp(element, "testcase") == 0) {
+        reader->failed = reader->skipped = false;
+        buf_reset(&reader->group);
+        buf_reset(&reader->name);
+        buf_reset(&reader->failure);
+        buf_append_text(&reader->group, find_attribute(attributes, "classname"));
+        buf_append_text(&reader->name, find_attribute(attributes, "name"));
+    } else if (is_failure(element) && !reader->failed) {
+        reader->failed = true;
+        buf_append_text(&reader->failure, find_attribute(attributes, "message"));
+        reader->collects = reader->failure.len == 0;
+    }
+}
+
+static void on_text(void *context, const char *text, int len)
+{
+    struct junit_reader *reader = context;
+    if (reader->collects)
+        buf_append_bytes(&reader->failure, bytes_make(text, (size_t)len));
+}
+
+static void on_end(void *context, const char *element)
+{
+    struct junit_reader *reader = context;
+    reader->collects = false;
+    if (strcmp(element, "testcase") == 0 && reader->failed)
+        add_failed(reader->results, buf_text(&reader->group), buf_text(&reader->name),
+                   buf_view(&reader->failure));
+    else if (strcmp(element, "testcase") == 0)
+        reader->results->passed_count += !reader->skipped;
+}
+
+static bool read_junit(struct results *results, struct bytes text, struct buf *error)
+{
+    struct junit_reader reader = {results, XML_ParserCreate(NULL), .refusal = NULL};
+    check(reader.parser != NULL);
+    XML_SetUserData(reader.parser, &reader);
+    XML_SetStartDoctypeDeclHandler(reader.parser, on_doctype);
+    XML_SetElementHandler(reader.parser, on_start, on_end);
+    XML_SetCharacterDataHandler(reader.parser, on_text);
+    bool good =
+        XML_Parse(reader.parser, (const char *)text.at, (int)text.len, XML_TRUE) == XML_STATUS_OK;
+    if (reader.refusal != NULL)
+        buf_append_text(error, reader.refusal);
+    else if (!good)
+        buf_printf(error, "its XML is broken in line %lu: %s",
+                   XML_GetCurrentLineNumber(reader.parser),
+                   XML_ErrorString(XML_GetErrorCode(reader.parser)));
+    XML_ParserFree(reader.parser);
+    buf_deinit(&reader.group);
+    buf_deinit(&reader.name);
+    buf_deinit(&reader.failure);
+    return good;
+}
+
+/* ---- Both ---- */
+
+static bool read_either(struct results *results, struct bytes text, const char *directory,
+                        struct buf *error)
+{
+    if (text.len > RESULTS_BYTES_MAX)
+        return text_fail(error, "it has more than %d MiB", RESULTS_BYTES_MAX >> 20);
+    (void)text_take_prefix(&text, "\xef\xbb\xbf");
+    while (text.len > 0 && text.at[0] != 0 && strchr(" \t\r\n", text.at[0]) != NULL)
+        text = bytes_make(text.at + 1, text.len - 1);
+    if (text.len == 0)
+        return text_fail(error, "it is empty");
+    return text.at[0] == '{' ? read_json(results, text, directory, error)
+                             : read_junit(results, text, error);
+}
+
+json_t *results_read(struct bytes text, const char *directory, struct buf *error)
+{
+    json_t *tests cleanup(json_release) = json_array();
+    struct results results = {.tests = tests};
+    check(regcomp(&results.timeouts, TIMEOUTS, REG_EXTENDED | REG_NOSUB) == 0);
+    bool good = read_either(&results, text, directory, error) &&
+                (results.failed_count <= PLANNER_TESTS_MAX ||
+                 text_fail(error, "it has more than %d failed tests", PLANNER_TESTS_MAX));
+    regfree(&results.timeouts);
+    return good
+               ? json_pack("{s:O, s:I}", "tests", tests, "passed", (json_int_t)results.passed_count)
+               : NULL;
+}

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The input is read as a runner's file of results, and as a file of accepted findings. Results that
+ * are read must be a body that the control API takes. */
+
+#include "chaos/explore/search.h"
+#include "chaos/run/explore/results.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "region/api/json/json.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
+
+int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    struct accept accept cleanup(accept_deinit);
+    struct planner_result result;
+    json_t *body cleanup(json_release) = results_read(bytes_make(data, size), "/app", &error);
+    check((body == NULL) == (error.len > 0));
+    if (json_object_set_new(body, "end", json_string("failed")) == 0)
+        check(search_read_result(body, &error, &result));
+    if (accept_read(bytes_make(data, size), &error, &accept)) {
+        accept_match(&accept, ACCEPT_PLAIN_ID, "a test");
+        json_decref(accept_unmatched(&accept, NULL));
+    }
+    return 0;
+}

@@ -248,6 +248,10 @@ export interface ExploreOptions {
   replay?: string;
   /** A directory for `report.html`, `junit.xml` and `explore.json`. */
   out?: Path;
+  /** A file of findings that do not fail the search. A finding shows its line. */
+  accept?: Path;
+  /** Hazards fail the search too. */
+  strict?: boolean;
 }
 
 export interface LinkOptions {
@@ -375,15 +379,19 @@ export interface SearchReport {
   problem: string | null;
   /** What else limits the verdict. */
   notes: string[];
+  /** The lines of `accept` that name this test and have matched nothing. */
+  accept_unmatched?: string[];
   findings: SearchFinding[];
   /** Failures that did not come again in each replay. */
   unsteady: SearchFinding[];
-  /** Runs that passed although a write was repeated, a read was stale or a transaction was torn. */
+  /** Runs that passed although a fault left a mark, such as a repeated write or an unread page. */
   hazards: SearchFinding[];
   [member: string]: unknown;
 }
 
 export interface SearchFinding {
+  /** It stays the same when tests, keys and their order change. */
+  id: string;
   kind: string;
   /** The value for the option `replay`. */
   story: string;

@@ -21,6 +21,7 @@ sys.path.insert(0, str(CLIENTS / "python"))
 import tidemark  # noqa: E402
 
 STORY = "lost-answer@us-east-1:UpdateItem:orders:1"
+ID = "lost-answer@a15c9038a4e0"  # users' files hold such ids, so it must never change
 
 
 def tearDownModule():
@@ -144,6 +145,7 @@ class Pytest(Cases, unittest.TestCase):
     @classmethod
     def install(cls, project):
         shutil.copy(RUNNERS / "explore_cases.py", project.folder)
+        (project.folder / "accepted.txt").write_text(f"{ID} explore_cases.py::test_accepted  # by design\n")
         project.with_venv().run(project.python, *PIP, packages()["wheel"])
         return project
 
@@ -159,7 +161,7 @@ class Pytest(Cases, unittest.TestCase):
                 for failure in (*case.iter("failure"), *case.iter("error"))}
 
     def test_each_test_is_reported_once(self):
-        self.assertRegex(self.output, r"= 7 failed, 7 passed, 2 skipped, 1 xfailed, \d+ warnings? in")
+        self.assertRegex(self.output, r"= 7 failed, 8 passed, 2 skipped, 1 xfailed, \d+ warnings? in")
 
     def test_what_each_failure_says(self):
         for name, part in ((self.BUG, "(?s)assert 6 == 3.*direct cause"), ("test_check", "The check said: "),
@@ -171,7 +173,7 @@ class Pytest(Cases, unittest.TestCase):
         self.assertNotIn("saw 3 points", self.output)
 
     def test_each_run_has_its_teardown(self):
-        self.assertEqual((self.project.folder / "teardowns").read_text(), "." * 4)
+        self.assertEqual((self.project.folder / "teardowns").read_text(), "." * 5)
 
     def test_an_interrupt_ends_the_session(self):
         project = self.apart("interrupt")
@@ -192,7 +194,7 @@ class Hangs(unittest.TestCase):
         with ThreadPoolExecutor() as pool:  # each waits for 30 s
             passing = pool.submit(jest.run, *Jest.command(jest, "hang"))
             output = pytest.run(*Pytest.command(pytest, "hang"), status=1)
-        self.assertRegex(output, rf"(?s)time.sleep\(600\).*Run 3 did not end within .* replay=\"{STORY}\"")
+        self.assertRegex(output, r"(?s)time.sleep\(600\).*Run 3 did not end within .* replay=\"lost-answer@all\"")
         self.assertEqual((pytest.folder / "teardowns").read_text(), "." * 3)
         self.assertRegex(passing.result(), r"Tests: .* 1 passed")
 

@@ -43,6 +43,12 @@ function testTimeout() {
   return Number.isFinite(leftMs) && timeoutMs > 0 ? { timeoutMs, leftMs } : undefined;
 }
 
+/** @returns {string | undefined} the present test's name, with those of its groups */
+function testName() {
+  const name = loneTest() && globalExpectState()?.currentTestName;
+  return typeof name === 'string' ? Buffer.from(name).toString().replaceAll('\0', '\uFFFD') : undefined;
+}
+
 /** @returns {boolean} whether other workers run tests beside this one */
 function isFurtherWorker() {
   return Number(process.env.JEST_WORKER_ID ?? process.env.VITEST_POOL_ID) > 1;
@@ -56,4 +62,4 @@ function isSkip(error) {
   return error?.code === 'VITEST_PENDING';
 }
 
-module.exports = { expectStates, isFurtherWorker, isSkip, loneTest, testTimeout };
+module.exports = { expectStates, isFurtherWorker, isSkip, loneTest, testName, testTimeout };

@@ -5,7 +5,7 @@
 
 const { AsyncLocalStorage } = require('node:async_hooks');
 const channels = require('node:diagnostics_channel');
-const { mkdirSync, writeFileSync } = require('node:fs');
+const { mkdirSync, readFileSync, writeFileSync } = require('node:fs');
 const path = require('node:path');
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
@@ -13,7 +13,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { inspect, stripVTControlCharacters } = require('node:util');
 const { Assertions } = require('./assertions.js');
 const { TidemarkError, refuseUnknown } = require('./error.js');
-const { isSkip, testTimeout } = require('./runner.js');
+const { isSkip, testName, testTimeout } = require('./runner.js');
 const { pathsOf } = require('./up.js');
 
 /** @import * as api from '../index' */
@@ -45,6 +45,15 @@ function underCommand() {
 function messageOf(error) {
   const text = typeof error?.message === 'string' ? `${error.name}: ${error.message}` : inspect(error);
   return Buffer.from(stripVTControlCharacters(text).slice(0, MESSAGE_MAX)).toString().replaceAll('\0', '\uFFFD').trim();
+}
+
+/** @param {string} file */
+function readAccepted(file) {
+  try {
+    return readFileSync(file, 'utf8');
+  } catch (error) {
+    throw new TidemarkError(`accept: ${/** @type {Error} */ (error).message}`);
+  }
 }
 
 /** @param {string} story */
@@ -98,7 +107,8 @@ class Search {
    * @param {() => unknown} test
    * @param {api.ExploreOptions} options
    */
-  constructor({ call, afterReset, endpoint }, test, { faults, check, depth, runs, timeMs, replay, out, ...rest }) {
+  constructor({ call, afterReset, endpoint }, test, options) {
+    const { faults, check, depth, runs, timeMs, replay, out, accept, strict, ...rest } = options;
     refuseUnknown(rest);
     if (typeof test !== 'function') throw new TidemarkError('The test is not a function.');
     if (check !== undefined && typeof check !== 'function') throw new TidemarkError('The check is not a function.');
@@ -108,7 +118,10 @@ class Search {
     this.#test = test;
     this.#check = check;
     [this.#out] = pathsOf('out', out ?? []);
-    this.#body = { faults: faults === undefined ? faults : [faults].flat(), depth, runs, time_ms: timeMs, replay };
+    this.#body = {
+      faults: faults === undefined ? faults : [faults].flat(), depth, runs, time_ms: timeMs, replay, strict,
+      accept: accept === undefined ? accept : readAccepted(pathsOf('accept', accept)[0]), test: testName(),
+    };
   }
 
   /** Whether the caller is part of one of this search's runs. */
@@ -266,7 +279,8 @@ class Search {
     const cause = this.#cause;
     if (cause && (isSkip(cause.error) || (report.runs === 1 && report.replay === null))) throw cause.error;
     if (exitCode !== 0) throw new TidemarkError(text.trimEnd(), { answer: report, cause: cause?.error });
-    const caveats = report.untried + report.harmless + report.held_failures + report.notes.length;
+    const caveats = report.untried + report.harmless + report.held_failures + report.notes.length +
+      (report.accept_unmatched?.length ?? 0);
     if (caveats > 0 || report.stories === 0 || report.hazards.length > 0) {
       console.warn(`tidemark: ${text.trimEnd()}`);
     }

@@ -20,7 +20,7 @@ from ._cluster import Cluster
 from ._search import Run, Search, is_exit, run_check
 
 MARKER = "tidemark_explore"
-OPTIONS = "faults", "check", "depth", "runs", "time_ms", "replay", "out"
+OPTIONS = "faults", "check", "depth", "runs", "time_ms", "replay", "out", "accept", "strict"
 FOLDER_NAME_MAX = 100
 
 
@@ -94,8 +94,10 @@ def _search(item: Any) -> Callable[[], None]:
     check = options.pop("check", None)
     if options.get("out") is not None:
         options["out"] = Path(options["out"], _folder_of(item))
+    if options.get("accept") is not None:
+        options["accept"] = Path(item.config.rootpath, options["accept"])
     cluster = _prepare(item)
-    search, properties = Search(cluster, **options), list(item.user_properties)
+    search, properties = Search(cluster, test=item.nodeid, **options), list(item.user_properties)
     last: Run | None = None
     output: list[object] | None = None  # of the run whose error is shown
 

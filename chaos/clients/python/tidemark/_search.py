@@ -31,6 +31,7 @@ MESSAGE_MAX = 4000  # characters; the report keeps fewer
 WAIT_MAX = 10 ** 6  # seconds; the cluster ends the wait for a run
 INTERRUPT_EVERY = 1.0  # seconds; a bare `except` swallows an interruption
 BUSY_POLL, BUSY_POLLS_MAX = 0.05, 200
+CAVEATS = "untried", "harmless", "held_failures", "hazards", "notes", "accept_unmatched"  # members of the report
 CALLERS = "tidemark", "_pytest", "pluggy", "unittest"
 
 
@@ -70,6 +71,18 @@ def _from_users_frame(error: BaseException) -> BaseException:
     while entry and entry.tb_next and entry.tb_frame.f_globals.get("__name__", "").partition(".")[0] in CALLERS:
         entry = entry.tb_next
     return error.with_traceback(entry)
+
+
+def _read_accepted(path: StrPath) -> str:
+    try:
+        return Path(path).read_text(encoding="utf-8")
+    except (OSError, UnicodeError) as error:
+        raise TidemarkError(f"accept: {error}") from None
+
+
+def _present_test() -> str | None:
+    """pytest's name for the test, without the phase that follows it."""
+    return os.environ.get("PYTEST_CURRENT_TEST", "").rpartition(" ")[0] or None
 
 
 def _replay_argument(story: str) -> str:
@@ -159,10 +172,12 @@ class Run:
 class Search:
     def __init__(self, cluster: Cluster, *, faults: Iterable[str] | None = None, depth: int | None = None,
                  runs: int | None = None, time_ms: int | None = None, replay: str | None = None,
-                 out: StrPath | None = None) -> None:
+                 out: StrPath | None = None, accept: StrPath | None = None, strict: bool | None = None,
+                 test: str | None = None) -> None:
         self._cluster, self._out = cluster, None if out is None else Path(out).absolute()
         self._body = given(faults=None if faults is None else list_of(faults), depth=depth, runs=runs, time_ms=time_ms,
-                           replay=replay)
+                           replay=replay, accept=None if accept is None else _read_accepted(accept), strict=strict,
+                           test=test or _present_test())
         self._ending: str | None = None  # why the search ends before the planner does
         self.cause: BaseException | None = None  # the error that tells most about the verdict
 
@@ -233,6 +248,6 @@ class Search:
             raise self.cause
         if answer["exit_code"] != 0:
             raise TidemarkError(text.rstrip(), answer=report) from self.cause
-        if not report["stories"] or any(map(report.get, ("untried", "harmless", "held_failures", "hazards", "notes"))):
+        if not report["stories"] or any(map(report.get, CAVEATS)):
             warnings.warn(text.rstrip(), TidemarkWarning, stacklevel=3)
         return report

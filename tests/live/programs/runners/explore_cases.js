@@ -35,7 +35,7 @@ module.exports = ({ test, expect, beforeAll, beforeEach, afterAll }) => {
   test('fails: bug', () => cluster.explore(bug, { out: 'found' }), LONG);
   test('fails: replay', () => cluster.explore(bug, { replay: STORY }), LONG);
   test('hazard', () => cluster.explore(add), LONG);
-  test('budget', () => cluster.explore(twin, { runs: 3 }), LONG);
+  test('budget', () => cluster.explore(twin, { runs: 4 }), LONG);
 
   test('twin', async () => {
     await db.putItem({ TableName, Item: { id: { S: 'before' } } });
@@ -45,7 +45,7 @@ module.exports = ({ test, expect, beforeAll, beforeEach, afterAll }) => {
       await cluster.reset();
       expect(await cluster.explore(twin)).toBeUndefined();
     });
-    expect(report).toMatchObject({ points: 1, runs: 4, untried: 0, findings: [] });
+    expect(report).toMatchObject({ points: 1, runs: 5, untried: 0, findings: [] });
     expect(await ids()).toEqual(['before']);
     await noSearch();
   }, LONG);
@@ -70,6 +70,15 @@ module.exports = ({ test, expect, beforeAll, beforeEach, afterAll }) => {
 
   const LOST = { faults: ['lost-answer'] }, seen = () => cluster.withoutFaults(points);
   const said = async (body, options) => (await failure(body, { ...LOST, ...options })).answer.findings[0].said;
+
+  test('a finding is accepted', async () => {
+    const [, line] = (await failure(bug, LOST)).message.match(/ accept: (lost-answer@\w+ a finding is accepted .*)/);
+    fs.writeFileSync('accepted.txt', line);
+    expect((await cluster.explore(bug, { ...LOST, accept: 'accepted.txt' })).accepted).toHaveLength(1);
+    fs.writeFileSync('accepted.txt', line.replace('a finding', 'another'));
+    expect(await said(bug, { accept: 'accepted.txt' })).toMatch('6');
+    expect((await failure(add, { ...LOST, strict: true })).answer.hazards).toHaveLength(1);
+  }, LONG);
 
   test('a check fails by false', async () => {
     expect(await said(add, { check: async () => await points() === '3' && 0 })).toMatch('returned false');

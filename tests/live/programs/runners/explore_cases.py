@@ -81,6 +81,12 @@ def test_replay(tidemark, points):
     points.has_three()
 
 
+@explore(accept="accepted.txt")
+def test_accepted(tidemark, points):
+    points.add()
+    points.has_three()
+
+
 @explore
 def test_hazard(tidemark, points):
     points.add()

@@ -50,6 +50,7 @@ long_run(verdicts ${live}/verdicts/known_losses_test.py --all)
 long_run(long_run ${PYTHON3} ${here}/bench/long_run.py) # the verdict on ten minutes of 5,000 requests a second
 
 # Searches for failures.
+long_run(suites TIDEMARK_EXPLORE_ROUNDS=10 ${live}/faults/explore_suites_test.py)
 long_run(searches TIDEMARK_EXPLORE_ROUNDS=20 ${live}/faults/explore_services_test.py)
 
 # The AWS services around a table.

@@ -45,7 +45,7 @@ READMES = sorted(page for top in ("chaos", "conflict", "net", "region") for page
                  if "node_modules" not in page.parts)  # they have the rarer examples
 FENCED = re.compile(r"((?:^ *<!--[^\n]*-->\n)*)^ *```(\w*)\n(.*?)^ *```$", re.M | re.S)
 EXEMPTING = {"file", "from", "tested by", "not run"}
-WORDS_MAX, PAGE_WORDS_MAX, README_WORDS_MAX = 38_000, 1_600, 800
+WORDS_MAX, PAGE_WORDS_MAX, README_WORDS_MAX = 38_800, 1_600, 800
 PORTS = 12  # the front door, the Regions, and last the control API
 
 

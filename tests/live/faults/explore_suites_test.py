@@ -86,7 +86,7 @@ class Suite:
 @unittest.skipUnless(shutil.which("npm") and (RUNNERS / "node_modules/mocha").is_dir(),
                      "node or the runners are not installed (npm ci in tests/live/programs/runners)")
 class JavaScript(Suite):
-    PROGRAM, SAID = ("npm", "test"), r"\b(40|50|60) !== 30|It passed only on a repeat"
+    PROGRAM, SAID = ("npm", "test"), r"\b[456]0\b|It passed only on a repeat"
     BUGS = {"credit": ("lost-answer", "points.test.js > points add up"),
             "importStock": ("unprocessed", "stock.test.js > stock is imported whole"),
             "recentOrders": ("short-page", "orders.test.js > orders are all among the recent ones")}

@@ -243,7 +243,7 @@ class Answers(unittest.TestCase):
                 self.put(USA, "searched")
                 result = {"end": "passed"}
             except Unknown:
-                result = {"end": "failed", "message": "no answer"}
+                result = {"end": "failed", "passed": 1, "tests": [{"name": "put", "message": "no answer"}]}
             self.ask("POST", "/v1/explore/heal")
             self.ask("GET", f"/v1/explore/wait?run={run['run']}")
             self.ask("POST", "/v1/explore/result", result)

@@ -16,7 +16,7 @@ from lib.cluster import EUROPE, ROOT, USA, Client, Cluster, ClusterTest, main
 DOCS = Path(__file__).resolve().parents[3] / "docs"
 METHODS = {"get", "put", "post", "delete", "patch"}
 KEYWORDS = {"$ref", "allOf", "anyOf", "type", "enum", "const", "minimum", "maximum", "default", "description",
-            "items", "properties", "required", "additionalProperties"}
+            "items", "maxItems", "properties", "required", "additionalProperties"}
 
 
 def documented_routes():

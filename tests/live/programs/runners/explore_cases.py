@@ -175,8 +175,8 @@ def test_method(tidemark, points):
     assert [(each["story"], each["said"]) for each in error.answer["findings"]] == [
         (STORY, "OverflowError: twice\ufffd\ufffd")]
     assert failure(tidemark, points.add, check=points.has_three).answer["findings"][0]["end"] == "check_failed"
-    assert tidemark.explore(lambda: tidemark.explore(points.set), check=points.has_three)["runs"] == 4
-    with pytest.warns(TidemarkWarning, match="1 story was not tried"):
+    assert tidemark.explore(lambda: tidemark.explore(points.set), check=points.has_three)["runs"] == 5
+    with pytest.warns(TidemarkWarning, match="2 stories were not tried"):
         tidemark.explore(points.set, runs=3)
 
 

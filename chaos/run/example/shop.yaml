@@ -12,7 +12,7 @@ workload:
   kind: exec
   exec: [python3, chaos/run/example/shop/day.py, us-east-1, eu-west-1, ap-northeast-1, --seconds, "14"]
 phases:
-  - {name: open, until: {writes: 400}}
+  - {name: open, until: {writes: 200}}
   - {name: loss, for: 5s, faults: [{at: 0s, do: disk.wipe, region: us-east-1}]}
   # It ends when the program does: after closing time, as soon as all Regions agree.
   - {name: heal, do: heal-all, for: 90s}

@@ -273,8 +273,8 @@ void finding_note_causes(const struct trace *trace, json_t *notes)
 {
     if (trace->requests == 0)
         json_array_append_new(
-            notes, json_string("No request has reached the cluster. A suite with a fixed endpoint "
-                               "needs --port, such as --port 8000 or --port 4566."));
+            notes, json_string("No request has reached the cluster. If the suite has a fixed "
+                               "endpoint, --port must be its port, such as 8000 or 4566."));
     calls_each(call, trace) {
         if (call->tries[0].error != API_RESOURCE_NOT_FOUND || call->point.table[0] == '#')
             continue;

@@ -16,7 +16,7 @@ enum { RETRYING_TOLD_MS = 1000 }; /* a shorter time is not worth a note */
 
 const struct explore_list_info explore_report_lists[EXPLORE_LIST_COUNT] = {
     [EXPLORE_FINDINGS] = {"findings", "Findings", "finding"},
-    [EXPLORE_UNSTEADY] = {"unsteady", "Unsteady failures, which did not come again in each replay",
+    [EXPLORE_UNSTEADY] = {"unsteady", "Unsteady failures, which two replays have not confirmed",
                           "unsteady failure"},
     [EXPLORE_HAZARDS] = {"hazards", "Hazards that no assertion noticed", "hazard"},
 };
@@ -153,9 +153,13 @@ static void note_accepted(const json_t *report, json_t *notes)
             findings++;
     }
     if (findings + tests > 0)
-        json_array_append_new(notes, json_sprintf("Accepted: %s, and %s without a fault.",
-                                                  text_counted(findings, "finding").text,
-                                                  text_counted(tests, "failed test").text));
+        json_array_append_new(
+            notes, tests == 0
+                       ? json_sprintf("Accepted: %s.", text_counted(findings, "finding").text)
+                       : json_sprintf("Accepted: %s, and %s without a fault. The runner must "
+                                      "not stop at a failed test, as it does with --bail or -x.",
+                                      text_counted(findings, "finding").text,
+                                      text_counted(tests, "failed test").text));
     if (is_shard(report) || json_get_text(report, "replay") != NULL ||
         json_get_text(report, "problem") != NULL)
         return;
@@ -171,8 +175,9 @@ static void note_unfitted(const json_t *report, json_t *notes)
         for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
             const struct request_fault_info *info = request_fault_info(kind);
             if (json_is_string(name) && strcmp(json_string_value(name), info->name) == 0)
-                json_array_append_new(notes, json_sprintf("No call fits %s, which strikes %s.",
-                                                          info->name, info->fits));
+                json_array_append_new(
+                    notes, json_sprintf("The fault %s found no call to strike. It strikes %s.",
+                                        info->name, info->fits));
         }
 }
 

@@ -382,7 +382,7 @@ export interface SearchReport {
   /** The lines of `accept` that name this test and have matched nothing. */
   accept_unmatched?: string[];
   findings: SearchFinding[];
-  /** Failures that did not come again in each replay. */
+  /** Failures that two replays have not confirmed. */
   unsteady: SearchFinding[];
   /** Runs that passed although a fault left a mark, such as a repeated write or an unread page. */
   hazards: SearchFinding[];

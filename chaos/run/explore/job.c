@@ -226,6 +226,9 @@ static bool take_results(struct job *job)
         job->note = json_sprintf("The runner's file of results could not be read in a run, so "
                                  "that run names no tests: %s.",
                                  buf_text(&why));
+    else if (job->run.results == NULL && is_first && runner->is_given)
+        job->note = json_string("The runner wrote no file of results at the path of --results, so "
+                                "findings name no tests.");
     else if (job->run.results == NULL && is_first && runner->is_expected)
         job->note = json_string("The runner wrote no file of results, so findings name no tests. "
                                 "Have it write JUnit's XML, and give that file to --results.");

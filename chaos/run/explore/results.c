@@ -25,32 +25,44 @@ enum { FAILURE_BYTES_MAX = 16 << 10 }; /* of the text in which a message is soug
     "STACK_TRACE_ERROR|Timeout of [0-9]+ms exceeded|Timeout \\(?>[0-9])"
 
 struct results {
-    json_t *tests;
+    json_t *tests, *counts; /* the failed tests; how often each name has come */
+    struct buf name;
     uint64_t passed_count, failed_count;
     size_t message_bytes;
     regex_t timeouts;
 };
 
-/* `group` is a file or a class. Either of the two names may be empty. */
-static void add_failed(struct results *results, const char *group, const char *name,
-                       struct bytes failure)
+/* `group` is a file or a class. Either of the two names may be empty. Returns how often the file
+ * has had that name. From the second time on, the name ends with this number. */
+static json_int_t take_name(struct results *results, const char *group, const char *name)
 {
-    struct buf whole cleanup(buf_deinit) = {0}, line cleanup(buf_deinit) = {0};
-    struct buf message cleanup(buf_deinit) = {0};
-    if (++results->failed_count > PLANNER_TESTS_MAX)
-        return;
+    struct buf whole cleanup(buf_deinit) = {0}, *line = &results->name;
     if (strncmp(name, group, strlen(group)) != 0)
         buf_printf(&whole, "%s%s", group, *name != 0 ? " > " : "");
     buf_append_text(&whole, name);
+    buf_reset(line);
     text_line(whole.len > strspn(buf_text(&whole), " ") ? buf_view(&whole)
                                                         : bytes_literal("(no name)"),
-              PLANNER_TEST_NAME_MAX, &line);
+              PLANNER_TEST_NAME_MAX - sizeof(" (12345678)"), line);
+    json_int_t count = json_get_integer(results->counts, buf_text(line)) + 1;
+    json_object_set_new(results->counts, buf_text(line), json_integer(count));
+    if (count > 1)
+        buf_printf(line, " (%lld)", count);
+    return count;
+}
+
+/* The test is that of the last name taken. */
+static void add_failed(struct results *results, struct bytes failure)
+{
+    struct buf message cleanup(buf_deinit) = {0};
+    if (++results->failed_count > PLANNER_TESTS_MAX)
+        return;
     failure.len = failure.len < FAILURE_BYTES_MAX ? failure.len : FAILURE_BYTES_MAX;
     message_of_failure(failure, &message);
     results->message_bytes += message.len;
     json_array_append_new(
         results->tests,
-        json_pack("{s:s, s:s, s:b}", "name", buf_text(&line), "message",
+        json_pack("{s:s, s:s, s:b}", "name", buf_text(&results->name), "message",
                   results->message_bytes <= MESSAGES_BYTES_MAX ? buf_text(&message) : "",
                   "timed_out", regexec(&results->timeouts, buf_text(&message), 0, NULL, 0) == 0));
 }
@@ -79,29 +91,42 @@ static void read_jest_file(struct results *results, const json_t *file, const ch
         const json_t *message = json_array_get(json_object_get(test, "failureMessages"), 0);
         bool passed = json_has_text(test, "status", "passed");
         bool repeated = passed && (message != NULL || json_get_number(test, "invocations") > 1);
+        take_name(results, path, json_get_text_or(test, "fullName", ""));
         if (repeated || json_has_text(test, "status", "failed"))
-            add_failed(results, path, json_get_text_or(test, "fullName", ""),
+            add_failed(results,
                        repeated && message == NULL ? bytes_literal(REPEATED) : bytes_of(message));
         else
             results->passed_count += passed;
     }
-    if (json_has_text(file, "status", "failed") && results->failed_count == failed_before)
-        add_failed(results, path, "", bytes_of(json_object_get(file, "message")));
+    if (json_has_text(file, "status", "failed") && results->failed_count == failed_before) {
+        take_name(results, path, "");
+        add_failed(results, bytes_of(json_object_get(file, "message")));
+    }
 }
 
+static json_int_t take_mocha_name(struct results *results, const json_t *test,
+                                  const char *directory)
+{
+    return take_name(results, relative(json_get_text_or(test, "file", ""), directory),
+                     json_get_text_or(test, "fullTitle", ""));
+}
+
+/* Only `tests` has the order of the run, and only `failures` has the hooks. */
 static void read_mocha(struct results *results, const json_t *root, const char *directory)
 {
-    json_each(test, json_object_get(root, "failures"))
-        add_failed(results, relative(json_get_text_or(test, "file", ""), directory),
-                   json_get_text_or(test, "fullTitle", ""),
-                   bytes_of(json_object_get(json_object_get(test, "err"), "message")));
-    json_each(test, json_object_get(root, "passes")) {
-        if (json_get_number(test, "currentRetry") > 0)
-            add_failed(results, relative(json_get_text_or(test, "file", ""), directory),
-                       json_get_text_or(test, "fullTitle", ""), bytes_literal(REPEATED));
-        else
-            results->passed_count++;
+    json_each(test, json_object_get(root, "tests")) {
+        const json_t *error = json_object_get(test, "err");
+        take_mocha_name(results, test, directory);
+        if (json_object_size(error) > 0)
+            add_failed(results, bytes_of(json_object_get(error, "message")));
+        else if (json_get_number(test, "currentRetry") > 0)
+            add_failed(results, bytes_literal(REPEATED));
     }
+    json_each(test, json_object_get(root, "failures"))
+        if (take_mocha_name(results, test, directory) == 1)
+            add_failed(results, bytes_of(json_object_get(json_object_get(test, "err"), "message")));
+    json_each(test, json_object_get(root, "passes"))
+        results->passed_count += json_get_number(test, "currentRetry") == 0;
 }
 
 /* Whether the escape of half a surrogate pair stands there, with one of these second digits. */
@@ -219,10 +244,12 @@ static void on_end(void *context, const char *element)
 {
     struct junit_reader *reader = context;
     reader->collects = false;
-    if (strcmp(element, "testcase") == 0 && reader->failed)
-        add_failed(reader->results, buf_text(&reader->group), buf_text(&reader->name),
-                   buf_view(&reader->failure));
-    else if (strcmp(element, "testcase") == 0)
+    if (strcmp(element, "testcase") != 0)
+        return;
+    take_name(reader->results, buf_text(&reader->group), buf_text(&reader->name));
+    if (reader->failed)
+        add_failed(reader->results, buf_view(&reader->failure));
+    else
         reader->results->passed_count += !reader->skipped;
 }
 
@@ -268,12 +295,14 @@ static bool read_either(struct results *results, struct bytes text, const char *
 json_t *results_read(struct bytes text, const char *directory, struct buf *error)
 {
     json_t *tests cleanup(json_release) = json_array();
-    struct results results = {.tests = tests};
+    struct results results = {.tests = tests, .counts = json_object()};
     check(regcomp(&results.timeouts, TIMEOUTS, REG_EXTENDED | REG_NOSUB) == 0);
     bool good = read_either(&results, text, directory, error) &&
                 (results.failed_count <= PLANNER_TESTS_MAX ||
                  text_fail(error, "it has more than %d failed tests", PLANNER_TESTS_MAX));
     regfree(&results.timeouts);
+    json_decref(results.counts);
+    buf_deinit(&results.name);
     return good
                ? json_pack("{s:O, s:I}", "tests", tests, "passed", (json_int_t)results.passed_count)
                : NULL;

@@ -117,7 +117,7 @@ class Command(unittest.TestCase):
 
     def test_a_search_that_cannot_begin_says_why(self):
         self.assertIn("No story was tried", self.search(3, "--runs", "2"))
-        self.assertIn("needs --port", self.run_words(3, *EXPLORE, "--", "false"))
+        self.assertIn("--port must be its port", self.run_words(3, *EXPLORE, "--", "false"))
         self.assertIn(f"give --regions {USA}", self.search(3, "--regions", EUROPE))
 
     def test_the_message_is_the_test_s_own(self):

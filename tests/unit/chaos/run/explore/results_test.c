@@ -56,10 +56,18 @@ static void files_are_read_or_refused(void **state)
         {JEST("'message': 'no such module', 'assertionResults': [{'status': 'passed'}, {'status': "
               "'pending'}]"),
          "1|a.js: no such module"},
-        {"{'passes': [{'currentRetry': 0}, {'fullTitle': 'b', 'currentRetry': 1}], 'failures': "
-         "[{'file': "
-         "'/apps/a.js', 'fullTitle': 'a', 'err': {'message': 'Timeout of 2000ms exceeded.'}}]}",
-         "1|/apps/a.js > a: Timeout of 2000ms exceeded. (slow)|b: It passed only on a repeat."},
+        {"{'passes': [{'currentRetry': 0}, {'currentRetry': 1}], 'tests': [{'fullTitle': 'a'}, "
+         "{'fullTitle': 'a', 'err': {'message': 'no'}}, {'fullTitle': 'b', 'currentRetry': 1}], "
+         "'failures': [{'fullTitle': 'a'}, {'file': '/apps/a.js', 'fullTitle': 'hook', "
+         "'err': {'message': 'Timeout of 2000ms exceeded.'}}]}",
+         "1|a (2): no|b: It passed only on a repeat.|"
+         "/apps/a.js > hook: Timeout of 2000ms exceeded. (slow)"},
+        {"<testsuite><testcase name='a'><error message='x'/></testcase><testcase name='a'/>"
+         "<testcase name='a'><error message='y'/></testcase></testsuite>",
+         "1|a: x|a (3): y"},
+        {JEST("'assertionResults': [{'fullName': 'b', 'status': 'passed'}, "
+              "{'fullName': 'b', 'status': 'failed'}]"),
+         "1|a.js > b (2): "},
         {"<!DOCTYPE a [<!ENTITY e SYSTEM 'secret.txt'>]><testsuite><testcase "
          "name='&e;'/></testsuite>",
          "it has a DOCTYPE, which JUnit's XML has not"},

@@ -28,6 +28,7 @@ if(TIDEMARK_SANITIZE)
   # The sanitizers' tables are megabytes of pointers. At a fixed address, a program starts without relocating them.
   add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   if(TIDEMARK_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL "Clang")
+    add_link_options(LINKER:--gc-sections) # each exit would search an unused table of 4 MB for pointers
     add_compile_definitions(__SANITIZE_ADDRESS__) # as gcc does
   endif()
 endif()

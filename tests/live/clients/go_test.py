@@ -16,7 +16,8 @@ from verdicts.units_test import lose_writes_of, snippet
 
 HERE = os.path.join(PROGRAMS, "go")
 PACKAGES = "/usr/share/gocode"
-SETTINGS = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "GOFLAGS": "", "CGO_ENABLED": "0",
+SETTINGS = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "CGO_ENABLED": "0",
+            "GOFLAGS": "-gcflags=github.com/...=-l",  # without inlining, the SDK compiles sooner
             "GOCACHE": os.path.abspath(os.path.join(BUILD, "go-cache"))}
 AROUND_SNIPPET = """package main
 import (

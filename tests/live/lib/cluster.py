@@ -7,6 +7,7 @@ for luck: a test states what it waits for, and a deadline says how long that may
 cluster stops, no process of it may be left and no sanitizer may have spoken.
 """
 
+import contextlib
 import gc
 import http.client
 import itertools
@@ -342,7 +343,11 @@ class Cluster:
         return json.loads(done.stdout) if "--json" in arguments else done.stdout
 
     def status(self):
-        return self.command("status", "--json")
+        """As `tidemark status --json`. Tests poll it, and a sanitized command takes 50 ms to start and end."""
+        with contextlib.closing(Client(None, self.control_port)) as control:
+            status, _, content = control.http("GET", "/v1/status")
+        assert status == 200, content
+        return json.loads(content)
 
     def conflicts(self):
         return self.command("conflicts", "--json")

@@ -12,33 +12,37 @@ static bool is_plain_block(const uint8_t *at)
            !memchr(at, '\n', BLOCK_BYTES);
 }
 
-size_t json_scan_part(struct json_scan *scan, struct bytes part, uint64_t *line)
+/* It works on copies, which stay in registers: the text's bytes could alias the originals. */
+size_t json_scan_part(struct json_scan *state, struct bytes part, uint64_t *line)
 {
-    size_t len = 0;
-    while (len < part.len && !scan->ended) {
-        if (len % BLOCK_BYTES == 0 && scan->in_string && !scan->escaped &&
+    struct json_scan scan = *state;
+    size_t len = 0, lines = 0;
+    while (len < part.len && !scan.ended) {
+        if (len % BLOCK_BYTES == 0 && scan.in_string && !scan.escaped &&
             part.len - len >= BLOCK_BYTES && is_plain_block(part.at + len)) {
             len += BLOCK_BYTES;
             continue;
         }
         uint8_t c = part.at[len];
         bool closes = c == '}' || c == ']';
-        if (scan->in_string) {
-            scan->in_string = scan->escaped || c != '"';
-            scan->escaped = !scan->escaped && c == '\\';
+        if (scan.in_string) {
+            scan.in_string = scan.escaped || c != '"';
+            scan.escaped = !scan.escaped && c == '\\';
             /* A string has no line break. This ends the value, and the parser refuses it. */
-            scan->ended = c == '\n' || (!scan->in_string && scan->depth == 0);
-        } else if (scan->depth == 0 && (closes || c == ',' || json_is_blank(c))) {
-            scan->ended = true; /* after a number or a word */
+            scan.ended = c == '\n' || (!scan.in_string && scan.depth == 0);
+        } else if (scan.depth == 0 && (closes || c == ',' || json_is_blank(c))) {
+            scan.ended = true; /* after a number or a word */
             break;
         } else {
-            scan->in_string = c == '"';
-            scan->depth += c == '{' || c == '[';
-            scan->ended = closes && --scan->depth == 0;
+            scan.in_string = c == '"';
+            scan.depth += c == '{' || c == '[';
+            scan.ended = closes && --scan.depth == 0;
         }
-        *line += c == '\n';
+        lines += c == '\n';
         len++;
     }
+    *state = scan;
+    *line += lines;
     return len;
 }
 

@@ -19,7 +19,7 @@ static inline bool json_is_blank(int c)
 }
 
 /* How many bytes of the part belong to the value. Adds their line breaks to *line. */
-size_t json_scan_part(struct json_scan *scan, struct bytes part, uint64_t *line);
+size_t json_scan_part(struct json_scan *state, struct bytes part, uint64_t *line);
 
 /* For a text that is whole. Each skips white space first. */
 /* Whether this character is the next. It stays unread. */

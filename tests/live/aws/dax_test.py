@@ -101,12 +101,12 @@ def script(table):
     """Calls of all ten operations. Those whose result is an error have its name."""
     one, two, none = (dict(TableName=table, Key=item(pk="a", sk=number)) for number in (1, 2, 3))
     units, sizes = {"ReturnConsumedCapacity": "INDEXES"}, {"ReturnItemCollectionMetrics": "SIZE"}
-    paths = {"ProjectionExpression": "l[3], l[1], m.a[1].x, sk, nothing"}
+    paths = {"ProjectionExpression": "sk, l[3], m.a[9], l[1], nothing, m.a[1].x, l[30], m.a[0].x"}
     query = dict(TableName=table, KeyConditionExpression="pk = :k", **with_values(k="q"))
     yield "PutItem", dict(TableName=table, Item={**one["Key"], **VALUES}, **units, **sizes), None
     for more in {}, paths, {"ConsistentRead": True, **units}:
         yield "GetItem", {**one, **more}, None
-    yield "GetItem", dict(one, ProjectionExpression="l[0], l.a"), "ValidationException"
+    yield "GetItem", dict(one, ProjectionExpression="l[0], sk, l.a"), "ValidationException"
     yield "GetItem", none, None
     yield "UpdateItem", dict(none, UpdateExpression="REMOVE v"), None
     yield "GetItem", none, None

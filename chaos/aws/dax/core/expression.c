@@ -2,6 +2,7 @@
 #include "chaos/aws/dax/core/expression.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 
 #include "conflict/base/array.h"
 #include "region/item/item_json.h"
@@ -171,53 +172,71 @@ void dax_placeholders_end(struct dax_placeholders *placeholders, struct buf *jso
     "Invalid ProjectionExpression: Two document paths " verb                                       \
     " with each other; must remove or rewrite one of these paths"
 
-static struct bytes take_path(struct dax_reader *from)
+static struct bytes take_path(struct dax_reader *from, uint32_t *elements)
 {
     uint64_t left = dax_take(from, DAX_ARRAY), position;
     dax_require(from, left >= 2 && left <= DAX_DEPTH_MAX && dax_take(from, DAX_UNSIGNED) == PATH &&
                           dax_peek(from) == DAX_TEXT);
     struct bytes path = from->rest;
     for (left--; dax_more(from, &left);) {
-        if (!take_position(from, &position))
+        if (++*elements > DAX_ELEMENTS_MAX)
+            dax_fail(from, TOO_LARGE);
+        else if (!take_position(from, &position))
             dax_take_text(from);
     }
     return bytes_make(path.at, path.len - from->rest.len);
 }
 
-/* NULL: both paths may stand in one projection. */
-static const char *find_clash(struct bytes one, struct bytes other)
+/* Sets the clash to NULL if both paths may stand in one projection. If any two paths clash, two
+ * neighbours in this order do. */
+static int compare_paths(struct bytes one, struct bytes other, const char **ret_clash)
 {
     const char *problem = NULL;
     struct dax_reader a = {one, &problem}, b = {other, &problem};
     while (a.rest.len > 0 && b.rest.len > 0 && problem == NULL) {
         uint64_t at_a, at_b;
-        bool in_list = take_position(&a, &at_a);
-        if (in_list != take_position(&b, &at_b))
-            return CLASH("conflict");
-        if (in_list ? at_a != at_b : !bytes_equal(dax_take_text(&a), dax_take_text(&b)))
-            return NULL;
+        bool in_list = take_position(&a, &at_a), agree = in_list == take_position(&b, &at_b);
+        int order = !agree    ? (in_list ? -1 : 1)
+                    : in_list ? (at_a > at_b) - (at_a < at_b)
+                              : bytes_compare(dax_take_text(&a), dax_take_text(&b));
+        *ret_clash = agree ? NULL : CLASH("conflict");
+        if (order != 0)
+            return order;
     }
-    return CLASH("overlap");
+    *ret_clash = CLASH("overlap");
+    return (a.rest.len > 0) - (b.rest.len > 0);
+}
+
+static int order_paths(const void *one, const void *other)
+{
+    const char *clash;
+    return compare_paths(**(const struct bytes *const *)one, **(const struct bytes *const *)other,
+                         &clash);
 }
 
 struct dax_projection dax_take_projection(struct dax_reader *from, struct arena *arena)
 {
     struct dax_projection projection = {0};
-    uint32_t cap = 0;
+    uint32_t cap = 0, elements = 0;
     if (dax_take_if(from, DAX_NULL))
         return projection;
     struct dax_reader tree = dax_take_wrapped(from);
     dax_require(from, dax_take(&tree, DAX_ARRAY) == 2 && dax_take(&tree, DAX_UNSIGNED) == VERSION);
     for (uint64_t left = dax_take(&tree, DAX_ARRAY); dax_more(&tree, &left);) {
-        struct bytes path = take_path(&tree);
-        for (uint32_t i = 0; i < projection.count; i++) {
-            const char *clash = find_clash(path, projection.paths[i]);
-            if (clash != NULL)
-                dax_fail(from, clash);
-        }
-        if (projection.count == DAX_PATHS_MAX)
-            dax_fail(from, TOO_LARGE);
+        struct bytes path = take_path(&tree, &elements);
         *arena_add(arena, projection.paths, projection.count, cap) = path;
+    }
+    if (*from->problem != NULL || projection.count == 0)
+        return (struct dax_projection){0};
+    projection.sorted = arena_array(arena, const struct bytes *, projection.count);
+    for (uint32_t i = 0; i < projection.count; i++)
+        projection.sorted[i] = &projection.paths[i];
+    qsort(projection.sorted, projection.count, sizeof(*projection.sorted), order_paths);
+    for (uint32_t i = 1; i < projection.count; i++) {
+        const char *clash;
+        compare_paths(*projection.sorted[i - 1], *projection.sorted[i], &clash);
+        if (clash != NULL)
+            dax_fail(from, clash);
     }
     return projection;
 }
@@ -225,54 +244,66 @@ struct dax_projection dax_take_projection(struct dax_reader *from, struct arena 
 void dax_projection_to_json(struct dax_projection projection, struct dax_placeholders *placeholders,
                             struct buf *json)
 {
+    struct bytes last = BYTES_NONE;
     if (projection.count == 0)
         return;
     dax_json_member(json, "ProjectionExpression");
     for (uint32_t i = 0; i < projection.count; i++) {
         const char *problem = NULL;
-        struct dax_reader path = {projection.paths[i], &problem};
-        struct bytes name = dax_take_text(&path), first = projection.paths[i];
-        first.len -= path.rest.len;
-        uint32_t earliest = 0;
-        while (!bytes_starts_with(projection.paths[earliest], first))
-            earliest++;
-        if (earliest < i)
+        struct bytes name = dax_take_text(&(struct dax_reader){*projection.sorted[i], &problem});
+        if (i > 0 && bytes_equal(name, last))
             continue;
+        last = name;
         buf_append_u8(json, i == 0 ? '"' : ',');
         print_name(placeholders, name, json);
     }
     buf_append_u8(json, '"');
 }
 
-static bool descend(struct dax_reader *path, struct value *value)
-{
-    struct bytes rest = value->payload;
+/* Where the last path has stopped in a list or a map. The next one goes on from there. */
+struct cursor {
+    const uint8_t *container;
+    struct bytes rest;
     uint64_t position;
-    if (!take_position(path, &position))
-        return value->type == VALUE_M && attributes_find(rest, dax_take_text(path), value);
-    if (value->type != VALUE_L)
+};
+
+static bool descend(struct dax_reader *path, struct cursor *cursor, struct value *value)
+{
+    uint64_t position;
+    struct attribute attribute;
+    bool in_list = take_position(path, &position);
+    if (value->type != (in_list ? VALUE_L : VALUE_M))
         return false;
-    while (value_take(&rest, value)) {
-        if (position-- == 0)
+    if (cursor->container != value->payload.at)
+        *cursor = (struct cursor){value->payload.at, value->payload, 0};
+    struct bytes rest = cursor->rest, name = in_list ? BYTES_NONE : dax_take_text(path);
+    for (; in_list && value_take(&rest, value); cursor->rest = rest, cursor->position++)
+        if (cursor->position == position)
             return true;
+    for (; !in_list && attribute_take(&rest, &attribute); cursor->rest = rest) {
+        int order = bytes_compare(attribute.name, name);
+        *value = attribute.value;
+        if (order >= 0)
+            return order == 0;
     }
     return false;
 }
 
 bool dax_put_projected(struct buf *to, struct dax_projection projection, struct bytes item)
 {
+    struct cursor cursors[DAX_DEPTH_MAX] = {0};
     size_t start = to->len;
     uint32_t count = 0;
     for (uint32_t i = 0; i < projection.count; i++) {
         const char *problem = NULL;
-        struct dax_reader path = {projection.paths[i], &problem};
+        struct dax_reader path = {*projection.sorted[i], &problem};
         struct value value = {.type = VALUE_M, .payload = item_attributes(item)};
         bool found = true;
-        while (found && path.rest.len > 0)
-            found = descend(&path, &value);
+        for (struct cursor *cursor = cursors; found && path.rest.len > 0; cursor++)
+            found = descend(&path, cursor, &value);
         if (!found)
             continue;
-        dax_put(to, DAX_UNSIGNED, i);
+        dax_put(to, DAX_UNSIGNED, (uint64_t)(projection.sorted[i] - projection.paths));
         dax_put_value(to, value);
         count++;
     }

@@ -8,8 +8,9 @@
 
 #include "chaos/aws/dax/core/values.h"
 
-/* A request within DynamoDB's 4 KB and 300 operators has fewer of each. */
-enum { DAX_PATHS_MAX = 2048, DAX_EXPRESSION_DEPTH_MAX = 320, DAX_EXPRESSION_BYTES_MAX = 16384 };
+/* A request within DynamoDB's 4 KB and 300 operators has fewer of each. The elements are the names
+ * and positions in all paths of a projection. */
+enum { DAX_ELEMENTS_MAX = 2048, DAX_EXPRESSION_DEPTH_MAX = 320, DAX_EXPRESSION_BYTES_MAX = 16384 };
 
 /* Of all expressions of one request, or of one action of a transaction. Begins as zeros. */
 struct dax_placeholders {
@@ -18,8 +19,9 @@ struct dax_placeholders {
 };
 
 struct dax_projection {
-    struct bytes *paths; /* the elements of each, as they came */
-    uint32_t count;      /* 0: the whole item */
+    struct bytes *paths;         /* the elements of each, as they came */
+    const struct bytes **sorted; /* in the order in which an item has them */
+    uint32_t count;              /* 0: the whole item */
 };
 
 /* Appends the expression as this member, unless it is null. */

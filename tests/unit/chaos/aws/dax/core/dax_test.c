@@ -208,6 +208,18 @@ static void requests_beyond_the_limits_are_refused(void **state)
         buf_append_bytes(&values, hex("8208"));
     dax_wrap(&values, 4);
     expect_refusal(DAX_QUERY, buf_view(&values), "Expression size");
+    for (uint32_t paths = DAX_ELEMENTS_MAX / 2; paths <= DAX_ELEMENTS_MAX / 2 + 1; paths++) {
+        buf_reset(&values);
+        buf_append_bytes(&values, hex("4374626ca1008201"));
+        dax_put(&values, DAX_ARRAY, paths);
+        for (uint32_t i = 0; i < paths; i++) { /* a[i], and the last one is the first again */
+            buf_append_bytes(&values, hex("83126161d90cfc"));
+            dax_put(&values, DAX_UNSIGNED, i % (paths - 1));
+        }
+        dax_wrap(&values, 6);
+        expect_refusal(DAX_SCAN, buf_view(&values),
+                       2 * paths > DAX_ELEMENTS_MAX ? "Expression size" : "overlap");
+    }
 }
 
 int main(void)

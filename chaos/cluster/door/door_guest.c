@@ -7,11 +7,12 @@
 
 void door_expect_guests(struct door *door)
 {
-    door->recorder.by_meaning = true;
+    door->recorder.expects_guests = true;
 }
 
 uint64_t door_guest_number(struct door *door)
 {
+    door->recorder.by_meaning = true;
     return server_number_connection(door->server);
 }
 

@@ -20,7 +20,8 @@ struct door_guest {
     struct bytes tail; /* during client.done: the Region's, with all items that were named */
 };
 
-/* From now on, a write has one digest whether it comes from a guest or from an SDK. */
+/* A write must have one digest whether it comes from a guest or from an SDK. That digest is costly,
+ * so it begins only with the first guest, or with a failed write that a guest might repeat. */
 void door_expect_guests(struct door *door);
 /* For client.connection. */
 uint64_t door_guest_number(struct door *door);

@@ -151,11 +151,19 @@ static void count_row(struct door_recorder *recorder, struct door_record *record
     record->to_count = false;
 }
 
+static void note_failure(struct door_recorder *recorder, const struct journal_row *row)
+{
+    bool failed = row->left_ns != 0 || row->status == 0 || row->status >= 500;
+    if (recorder->expects_guests && failed && row->kind != OP_KIND_COUNT && op_writes(row->kind))
+        recorder->by_meaning = true;
+}
+
 void door_record_count_early(struct door_recorder *recorder, struct door_record *record,
                              const struct exchange *exchange)
 {
     const struct tail_head head = {.kind = OP_KIND_COUNT, .outcome = OP_OUTCOME_UNKNOWN};
     end_row(&record->row, exchange_request(exchange), &head);
+    note_failure(recorder, &record->row);
     count_row(recorder, record, exchange_request(exchange), BYTES_NONE, BYTES_NONE);
 }
 
@@ -210,6 +218,7 @@ static void write_row(struct door_recorder *recorder, struct journal_row *row,
     bool outlines = !head->has_items && tail.len + JOURNAL_OUTLINE_MAX <= TAIL_BYTES_MAX;
     if (keeps_body)
         keep_body(row, request, outlines ? &room : NULL);
+    note_failure(recorder, row);
     note_digest(recorder, row, request);
     if (planted(PLANT_ROW_DROPPED) && recorder->requests % 32 == 0)
         return;

@@ -35,6 +35,7 @@ struct door_recorder {
     uint64_t sample_ns;            /* from then on the next sample may be asked for */
     struct door_counter counter;
     const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
+    bool expects_guests;     /* see door_guest.h */
     bool by_meaning;         /* digests are those of meaning.h, which cost more */
 };
 

@@ -120,6 +120,7 @@ static uint64_t hash_part(json_t *part)
 
 uint32_t meaning_digest(struct bytes body)
 {
-    json_t *request cleanup(json_release) = region_json_parse(body);
+    json_t *request cleanup(json_release) =
+        json_is_within_bounds(body) ? region_json_parse(body) : NULL;
     return json_is_object(request) ? (uint32_t)hash_part(request) | 1 : 0;
 }

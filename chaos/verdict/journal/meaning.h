@@ -9,7 +9,7 @@
 
 #include "conflict/base/bytes.h"
 
-/* 0: the body is no JSON object. */
+/* 0: the body is no JSON object, or has more values than json_is_within_bounds allows. */
 uint32_t meaning_digest(struct bytes body);
 
 #endif

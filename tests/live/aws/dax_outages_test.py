@@ -3,11 +3,13 @@
 """What a report knows of the calls that DAX did not serve."""
 
 import json
+import subprocess
 import time
+import unittest
 
 from aws.dax_test import OPTIONS, DaxTest, aws, clusters
 from lib import notes
-from lib.cluster import EUROPE, USA, Client, Cluster, Unknown, item, main, wait_until
+from lib.cluster import EUROPE, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
 from lib.dax_wire import NO_ITEM, ask, connect, delete_item, get_item
 from verdicts.live_report_test import moment_ms
 
@@ -225,6 +227,26 @@ class Outages(DaxTest):
         self.cluster.command("fault", "client.block", f"region={USA}", "how=reset")
         self.assertIn(b"InternalServerError", ask(self.connection, get_item(self.table, "a")))
         self.assertEqual(ask(self.connection, get_item(self.table, "a")), NO_ITEM)
+
+
+class Digests(unittest.TestCase):
+    def test_they_ignore_the_spelling_only_after_a_client_of_dax_or_a_failure(self):
+        def delete_twice():
+            for members in {"TableName": "orders", "Key": item(pk="a")}, {"Key": item(pk="a"), "TableName": "orders"}:
+                cluster.client(USA, through_door=True).raw("DeleteItem", members)
+            rows = subprocess.check_output([TIDEMARK, "journal", "--json", "--control", cluster.control]).splitlines()
+            return len({json.loads(row)["digest"] for row in [row for row in rows if b"DeleteItem" in row][-2:]})
+
+        for cause in "client", "failure":
+            with Cluster([USA], options=OPTIONS[:2]) as cluster:
+                cluster.client(USA).create("orders")
+                self.assertEqual(delete_twice(), 2)
+                if cause == "client":
+                    with connect(clusters(cluster)[USA, "tidemark"]["url"]) as connection:
+                        ask(connection, get_item("orders", "a"))
+                else:
+                    cluster.command("api", "fail", USA)
+                self.assertEqual(delete_twice(), 1)
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
+#include "region/api/json/json.h"
 
 /* In a form, ' is a quote. */
 #define VALUES "'ExpressionAttributeValues':{':x':{'N':'1'},':y':{'S':'1'}}"
@@ -73,10 +74,22 @@ static void a_damaged_body_is_no_other_write(void **state)
         assert_int_not_equal(digest_of(bodies[seed % array_len(bodies)].form, seed), other);
 }
 
+static void a_body_of_too_many_values_has_no_meaning(void **state)
+{
+    (void)state;
+    struct buf body cleanup(buf_deinit) = {0};
+    buf_append_text(&body, "{\"a\":[[]");
+    for (int i = 0; i < JSON_WEIGHT_MAX / 4; i++)
+        buf_append_text(&body, ",[]");
+    buf_append_text(&body, "]}");
+    assert_int_equal(meaning_digest(buf_view(&body)), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_equal_writes_share_a_digest),
+        cmocka_unit_test(a_body_of_too_many_values_has_no_meaning),
         cmocka_unit_test(a_damaged_body_is_no_other_write),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

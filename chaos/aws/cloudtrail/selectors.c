@@ -4,7 +4,7 @@
 #include "chaos/aws/cloudtrail/cloudtrail.h"
 
 #define INVALID "InvalidEventSelectorsException"
-enum { BASIC_MAX = 5, VALUES_MAX = 500 };
+enum { BASIC_MAX = 5, VALUES_MAX = 500, VALUE_BYTES_MAX = 2048 };
 
 static bool ends_with(struct bytes text, struct bytes end)
 {
@@ -134,10 +134,23 @@ json_t *selectors_default(void)
 static bool check_values(struct aws_call *call, const json_t *list, uint32_t *count)
 {
     json_each(value, list)
-        if (json_string_length(value) == 0 || ++*count > VALUES_MAX)
-            return aws_refuse(call, INVALID,
-                              "Selectors take at most %d values, and each is a text.", VALUES_MAX);
+        if (json_string_length(value) == 0 || json_string_length(value) > VALUE_BYTES_MAX ||
+            ++*count > VALUES_MAX)
+            return aws_refuse(
+                call, INVALID,
+                "Selectors take at most %d values, and each is a text of at most %d bytes.",
+                VALUES_MAX, VALUE_BYTES_MAX);
     return true;
+}
+
+/* Each event is matched against each of them, also against those without a value. */
+static bool check_parts(struct aws_call *call, const json_t *selectors, const char *member)
+{
+    size_t count = 0;
+    json_each(selector, selectors)
+        count += json_array_size(json_object_get(selector, member));
+    return count <= VALUES_MAX ||
+           aws_refuse(call, INVALID, "Selectors take at most %d %s.", VALUES_MAX, member);
 }
 
 static bool check_type(struct aws_call *call, const json_t *type)
@@ -204,6 +217,9 @@ json_t *selectors_read(struct aws_call *call)
         return aws_refuse(call, INVALID,
                           "Give either 1 to %d EventSelectors, or AdvancedEventSelectors.",
                           BASIC_MAX);
+    if (!check_parts(call, basic, "DataResources") ||
+        !check_parts(call, advanced, "FieldSelectors"))
+        return NULL;
     json_each(selector, is_basic ? basic : advanced)
         if (!(is_basic ? check_basic : check_advanced)(call, selector, &count))
             return NULL;

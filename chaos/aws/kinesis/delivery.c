@@ -183,8 +183,7 @@ static void take_turns(struct kinesis *kinesis);
 static void on_sent(void *context, const struct http_answer *answer)
 {
     struct kinesis *kinesis = context;
-    json_t *body cleanup(json_release) =
-        json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+    json_t *body cleanup(json_release) = json_read(NULL, answer->body);
     const json_t *sent = json_object_get(json_object_iter_value(kinesis->turn), "records");
     bool taken = answer->status == 200 &&
                  json_array_size(json_object_get(body, "Records")) ==

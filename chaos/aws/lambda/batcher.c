@@ -164,6 +164,8 @@ static size_t measure_number(const char *text)
 
 json_t *batcher_read_answer(struct bytes body)
 {
+    if (!json_is_within_bounds(body))
+        return NULL;
     json_t *json = parse(body.at, body.len);
     if (json != NULL || body.len == 0)
         return json;

@@ -229,6 +229,9 @@ class Sdk(Trails):
                                ("LogFileValidation", {"EnableLogFileValidation": True})):
             self.fails(words, create, **{"Name": "other", "S3BucketName": "other", **members})
         self.fails("InvalidEventSelectors", self.trails.put_event_selectors, TrailName=arn, EventSelectors=ITEMS * 6)
+        for resources in [{"Values": []}] * 501, [{"Values": ["a" * 2049]}]:
+            self.fails("InvalidEventSelectors", self.trails.put_event_selectors, TrailName=arn, EventSelectors=[
+                {"DataResources": [{"Type": "AWS::DynamoDB::Table", **each} for each in resources]}])
         self.fails("TrailNotFound", self.trails.get_trail, Name="other")
         self.fails("AccessDenied", self.sdk("cloudtrail", user="BOB").list_tags, ResourceIdList=[arn])
 

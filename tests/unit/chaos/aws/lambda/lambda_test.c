@@ -13,6 +13,7 @@
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 /* JSON with ' for ", until the next call. */
 static struct bytes quoted(const char *text)
@@ -239,6 +240,11 @@ static void answers_decide_how_many_records_are_handled(void **state)
         assert_int_equal(batcher_answered(batcher.lanes, &rules, result, body, 0), rows[i].handled);
         assert_int_equal(batcher.lanes->failures, rows[i].failures);
     }
+    struct buf huge cleanup(buf_deinit) = {0};
+    for (int i = 0; i <= JSON_WEIGHT_MAX / 4; i++)
+        buf_append_text(&huge, i == 0 ? "[[]" : ",[]");
+    buf_append_u8(&huge, ']');
+    assert_null(batcher_read_answer(buf_view(&huge)));
     assert_int_equal(batcher_result_of(200, false, quoted("Task timed out after 3.00 seconds")),
                      BATCHER_FAILED);
     assert_int_equal(batcher_result_of(200, false, quoted("{'errorMessage':'half \\ud83d'}")),

@@ -53,8 +53,9 @@ static void files_are_read_or_refused(void **state)
          "0|a.js > adds: Error: thrown: \"Exceeded timeout of 5000 ms (slow)"},
         {ONE("'status': 'failed', 'failureMessages': ['got: no Timeout of 5ms exceeded']"),
          "0|a.js > adds: got: no Timeout of 5ms exceeded"},
-        {JEST("'message': 'no such module', 'assertionResults': [{'status': 'passed'}, {'status': "
-              "'pending'}]"),
+        {JEST("'message': 'no such module', 'assertionResults': [{'fullName': 'b', 'status': "
+              "'passed'}, "
+              "{'fullName': 'c', 'status': 'pending'}]"),
          "1|a.js: no such module"},
         {"{'passes': [{'currentRetry': 0}, {'currentRetry': 1}], 'tests': [{'fullTitle': 'a'}, "
          "{'fullTitle': 'a', 'err': {'message': 'no'}}, {'fullTitle': 'b', 'currentRetry': 1}], "

@@ -120,8 +120,10 @@ bool exchange_gone(const struct exchange *exchange); /* its connection has close
  * do a few that still read the answer, such as nc. TCP does not tell the two apart. */
 bool exchange_abandoned(const struct exchange *exchange);
 
-/* Whether an answer would wait for that of an earlier request on its connection, and be lost with
- * it. If so, the handler's `turn` comes when that has left. */
+/* Whether an earlier request of its HTTP/1.1 pipeline has no answer yet. */
+bool exchange_follows(const struct exchange *exchange);
+/* The same. Its answer would then wait for the earlier one, and be lost with it. If so, the
+ * handler's `turn` comes when that has left. */
 bool exchange_await_turn(struct exchange *exchange);
 /* HTTP/2 may hold an answer back for the client's window. If the stream closes meanwhile, the
  * handler's `unsent` gets this number, which is not 0. An HTTP/1.1 client resets its connection. */

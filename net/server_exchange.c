@@ -199,9 +199,14 @@ bool exchange_abandoned(const struct exchange *exchange)
     return conn->ended || (conn->h1.pipelined && !conn->tcp.reading && tcp_has_ended(&conn->tcp));
 }
 
+bool exchange_follows(const struct exchange *exchange)
+{
+    return exchange->h1 && exchange->h1->line.next != &exchange->link;
+}
+
 bool exchange_await_turn(struct exchange *exchange)
 {
-    exchange->awaits_turn = exchange->h1 && exchange->h1->line.next != &exchange->link;
+    exchange->awaits_turn = exchange_follows(exchange);
     return exchange->awaits_turn;
 }
 

@@ -10,7 +10,8 @@
 #include "net/mux/mux_socket.h"
 
 enum { OUTPUT_LOW_BYTES = 6 * MUX_PIECE_BYTES, OUTPUT_KEPT_BYTES = 1 << 20 };
-enum { CONGESTED_BYTES = 64 << 20, CONGESTED_NS = 200 * 1000 * 1000 };
+/* One answer beyond the backlog is still no congestion. */
+enum { BACKLOG_BYTES = 48 << 20, CONGESTED_BYTES = 64 << 20, CONGESTED_NS = 200 * 1000 * 1000 };
 
 struct stream {
     struct inner_client client;
@@ -38,7 +39,7 @@ struct mux_server {
     struct list long_answers;
     uint64_t long_bytes;
     uint64_t generation; /* requests of earlier ones are held */
-    uint32_t long_count;
+    uint32_t long_count, waiting_count;
     bool shortest_is_next;
     uint32_t handed_count, working_count;  /* the latter: those of this generation */
     uint64_t connections[MUX_STREAMS_MAX]; /* for exchange_connection; 0: none yet */
@@ -156,7 +157,7 @@ static void write_answers(struct mux_server *mux)
 
 static bool has_room(const struct mux_server *mux)
 {
-    return mux->working_count + mux->long_count < MUX_WORKING_MAX;
+    return mux->working_count + mux->long_count < MUX_WORKING_MAX + mux->waiting_count;
 }
 
 /* False: the frame is broken. */
@@ -229,13 +230,23 @@ uint64_t mux_server_round(struct mux_server *mux, uint64_t next_ns, bool holds)
     return mux->working_count > 0 && held_ns < next_ns ? held_ns : next_ns;
 }
 
+void mux_server_note_waiting(struct mux_server *mux, uint32_t count)
+{
+    mux->waiting_count = count < MUX_WAITING_MAX ? count : MUX_WAITING_MAX;
+}
+
+uint64_t mux_server_backlog_end(const struct mux_server *mux)
+{
+    uint64_t end_ns = mux->wrote_ns + CONGESTED_NS;
+    return mux->long_bytes > BACKLOG_BYTES && end_ns > mux->socket.loop->mono_ns ? end_ns : 0;
+}
+
 uint64_t mux_server_rest(struct mux_server *mux)
 {
     if (mux->long_bytes <= CONGESTED_BYTES)
         return 0;
     mux_server_round(mux, 0, false);
-    uint64_t until_ns = mux->wrote_ns + CONGESTED_NS;
-    return mux->long_bytes > CONGESTED_BYTES && until_ns > mux->socket.loop->mono_ns ? until_ns : 0;
+    return mux->long_bytes > CONGESTED_BYTES ? mux_server_backlog_end(mux) : 0;
 }
 
 /* ---- Life ---- */

@@ -13,7 +13,7 @@
 
 #include "net/server.h"
 
-enum { MUX_WORKING_MAX = 256, MUX_HELD_NS = 1000 * 1000 * 1000 };
+enum { MUX_WORKING_MAX = 256, MUX_WAITING_MAX = 768, MUX_HELD_NS = 1000 * 1000 * 1000 };
 
 struct mux_server;
 
@@ -22,6 +22,12 @@ struct mux_server *mux_server_open(struct loop *loop, int fd, struct server *ser
 /* For the end of each round's hook. The handler is idle until next_ns. `holds`: it holds requests
  * on purpose. Returns next_ns, or an earlier time for the next round. */
 uint64_t mux_server_round(struct mux_server *mux, uint64_t next_ns, bool holds);
+/* So many requests wait in the handler without costing it work. Up to MUX_WAITING_MAX of them do
+ * not count as worked on. Both limits together fit into the queue of one strong partition. */
+void mux_server_note_waiting(struct mux_server *mux, uint32_t count);
+/* While long answers wait to leave, the handler should begin no other. Returns when that ends at
+ * the latest, because the other end does not read. 0: few wait. */
+uint64_t mux_server_backlog_end(const struct mux_server *mux);
 /* A handler can make long answers faster than they leave. While many wait, it must rest, or they
  * would soon be refused. This call then takes the place of its round, and returns when to call
  * again. 0: it need not rest, or the other end does not read. */

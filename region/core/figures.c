@@ -8,6 +8,7 @@
 #include "region/data/index.h"
 #include "region/monitor/monitor.h"
 #include "region/state/meter.h"
+#include "region/strong/strong.h"
 
 uint32_t region_table_count(const struct region *region)
 {
@@ -165,6 +166,11 @@ bool region_ledger_row(const struct region *region, struct bytes value, struct l
     }
     *ret = row;
     return true;
+}
+
+uint32_t region_strong_waiting_count(const struct region *region)
+{
+    return strong_waiting_count(region);
 }
 
 bool region_holds_requests(const struct region *region)

@@ -10,58 +10,14 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-#include "net/mux/mux_server.h"
-#include "region/api/harness/clock.h"
 #include "region/api/harness/door_word.h"
-#include "region/api/harness/faults.h"
-#include "region/process/admin/admin.h"
-#include "region/process/admin/forgotten_watch.h"
 #include "region/process/base/epoch_file.h"
-#include "region/process/base/metrics.h"
-#include "region/process/driver/driver.h"
-#include "region/process/driver/gate.h"
-#include "region/process/driver/home_watch.h"
-#include "region/process/driver/monitoring.h"
-#include "region/process/driver/serve.h"
-#include "region/process/peers/peer_watch.h"
-#include "region/process/peers/peers.h"
+#include "region/process/node_internal.h"
 #include "region/process/s3/s3_thread.h"
 #include "region/process/store/store_engine.h"
 #include "region/process/store/store_postgresql.h"
 #include "region/process/store/store_tell.h"
 #include "region/table/resource.h"
-
-enum drain_state { SERVING, DRAINING, SETTLING, DRAINED };
-
-struct node {
-    struct loop *loop;
-    const struct config *config;
-    const struct log *log;
-    struct node_events events;
-    struct region_config core; /* config's, with what is this process's own */
-    struct clock clock;
-    struct metrics metrics;
-    struct monitoring monitoring;
-    struct faults faults;
-    struct gate gate;
-    struct home_watch homes;
-    struct forgotten_watch forgotten;
-    struct peer_watch peer_watch;
-    bool is_forgotten;
-    struct admin admin;
-    struct store *store;
-    struct store_readers *readers;       /* NULL with LevelDB */
-    const struct store *postgresql;      /* within `store`; NULL with LevelDB */
-    struct store *copies;                /* within `store`; NULL with one copy */
-    struct server *server, *peer_server; /* peer_server: NULL without --peer-listen */
-    struct mux_server *mux;              /* NULL without a front door */
-    struct peers *peers;
-    struct serve *serve;
-    struct driver *driver;
-    struct s3_thread *s3; /* NULL until the first task */
-    enum drain_state drain;
-    uint64_t drain_until_ns;
-};
 
 /* ---- The driver's effects ---- */
 
@@ -382,56 +338,6 @@ uint64_t node_requests(const struct node *node)
 bool node_is_forgotten(const struct node *node)
 {
     return node->is_forgotten;
-}
-
-/* Returns when to look again. */
-static uint64_t settle(struct node *node)
-{
-    /* Whoever still waits for an answer has been cut off by the server's drain. */
-    if (node->drain != SETTLING || !driver_idle(node->driver))
-        return UINT64_MAX;
-    if (node->mux && !mux_server_is_drained(node->mux) &&
-        node->loop->mono_ns < node->drain_until_ns)
-        return node->drain_until_ns;
-    node->drain = DRAINED;
-    if (node->events.drained)
-        node->events.drained(node->events.context);
-    return UINT64_MAX;
-}
-
-uint64_t node_round(struct node *node)
-{
-    uint64_t rest_ns = node->mux ? mux_server_rest(node->mux) : 0;
-    if (node->is_forgotten || rest_ns > 0)
-        return node->is_forgotten ? UINT64_MAX : rest_ns;
-    peers_round(node->peers);
-    peer_watch_before_round(&node->peer_watch, node->peers, node->driver);
-    forgotten_watch_before_round(&node->forgotten, node->driver, node->log);
-    home_watch_before_round(&node->homes, node->driver, node->log);
-    admin_expiry_before_round(&node->admin);
-    if (node->admin.zones.count > 0)
-        admin_zones_before_round(&node->admin);
-    uint64_t scrub_ns =
-        node->copies ? admin_copies_before_round(&node->admin, node->drain != SERVING) : UINT64_MAX;
-    monitoring_before_round(&node->monitoring, driver_core(node->driver));
-    driver_round(node->driver);
-    admin_ranges_after_round(&node->admin);
-    admin_pages_after_round(&node->admin);
-    admin_replication_after_round(&node->admin);
-    uint64_t minute_ns = monitoring_after_round(&node->monitoring);
-    bool order_waits = admin_expiry_after_round(&node->admin) || node->admin.zones.count > 0;
-    home_watch_after_round(&node->homes, driver_core(node->driver));
-    node->is_forgotten =
-        forgotten_watch_must_end(driver_core(node->driver), node->core.region, node->log);
-    uint64_t next_ns = order_waits ? 0 : driver_deadline(node->driver);
-    if (node->mux)
-        next_ns =
-            mux_server_round(node->mux, next_ns, region_holds_requests(driver_core(node->driver)));
-    const uint64_t others_ns[] = {settle(node), scrub_ns, minute_ns, peers_deadline(node->peers),
-                                  peer_watch_deadline(&node->peer_watch, node->loop->mono_ns)};
-    for (size_t i = 0; i < array_len(others_ns); i++)
-        next_ns = others_ns[i] < next_ns ? others_ns[i] : next_ns;
-    return next_ns;
 }
 
 static void on_server_drained(void *context)

@@ -138,6 +138,8 @@ struct region_counters {
 struct region_counters region_counters(const struct region *region);
 /* A fault lets some requests wait, at no cost. */
 bool region_holds_requests(const struct region *region);
+/* The requests on one item that wait for the members of a strong table. */
+uint32_t region_strong_waiting_count(const struct region *region);
 /* No version that the Region gives from now on has an earlier time. */
 uint64_t region_version_floor_ms(const struct region *region);
 /* The value of the table's HOME_TAG; empty if it has none. */

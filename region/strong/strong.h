@@ -66,6 +66,8 @@ void strong_write(struct region *region, struct request *request, uint32_t index
 /* Whether strong tables must be asked before this read. Then read_continue (read.c) is called once
  * they have answered, or the request is finished with an error. */
 bool strong_read(struct region *region, struct request *request);
+/* As region_strong_waiting_count. */
+uint32_t strong_waiting_count(const struct region *region);
 
 /* ---- For the step ---- */
 

@@ -34,6 +34,7 @@ struct strong_call {
     struct request *request; /* NULL: SEAL */
     uint32_t index;          /* WRITE: of the key */
     bool executed;           /* WRITE: the result is filled */
+    bool alone;              /* its request has no other key */
     strong_resume *resume;   /* HISTORY */
     uint64_t read_index;     /* READ: what must be durable among the items first */
     uint64_t deadline_ns;    /* READ, while it waits for that: a full disk is no reason to hang */
@@ -216,6 +217,7 @@ struct strong_region {
     struct strong **heap;
     uint32_t heap_count, heap_cap;
     struct strong_call *calls; /* uthash, by token */
+    uint32_t alone_count;      /* of the calls */
     uint64_t token_last;
     struct strong **all; /* every open group */
     uint32_t all_count, all_cap;

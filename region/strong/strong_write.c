@@ -41,6 +41,8 @@ struct strong_call *strong_call_new(struct region *region, struct strong *strong
     struct strong_call *call = spares_take(&region->strong->spares, sizeof(*call));
     *call = (struct strong_call){
         .token = ++region->strong->token_last, .kind = kind, .request = request, .index = index};
+    call->alone = request != NULL && request->op->key_count == 1;
+    region->strong->alone_count += call->alone;
     HASH_ADD(hh, region->strong->calls, token, sizeof(call->token), call);
     list_append(strong->state == STRONG_LOADING ? &strong->calls_new : &strong->calls_open,
                 &call->link);
@@ -56,9 +58,15 @@ struct strong_call *strong_call_find(struct region *region, uint64_t token)
 
 void strong_call_free(struct region *region, struct strong_call *call)
 {
+    region->strong->alone_count -= call->alone;
     HASH_DELETE(hh, region->strong->calls, call);
     list_remove(&call->link);
     spares_give(&region->strong->spares, call, sizeof(*call));
+}
+
+uint32_t strong_waiting_count(const struct region *region)
+{
+    return region->strong != NULL ? region->strong->alone_count : 0;
 }
 
 static void end_write(struct region *region, struct strong_call *call)

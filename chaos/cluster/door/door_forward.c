@@ -59,7 +59,7 @@ void door_forward(struct door_call *call,
 {
     struct door *door = call->door;
     const struct http_request *request = exchange_request(call->exchange);
-    struct http_header *headers = header_room(door, request->header_count + 3);
+    struct http_header *headers = header_room(door, request->header_count + 4);
     uint32_t count = 0;
     bool has_host = false;
     for (uint32_t i = 0; i < request->header_count; i++) {
@@ -77,6 +77,9 @@ void door_forward(struct door_call *call,
     headers[count++] = (struct http_header){
         bytes_literal(DOOR_WORD_HEADER),
         bytes_make(door->word, sizeof(door->word) - (call->strike == OP_STRIKE_NONE))};
+    if (exchange_follows(call->exchange))
+        headers[count++] =
+            (struct http_header){bytes_literal(DOOR_FOLLOWS_HEADER), bytes_literal("1")};
     struct buf proof cleanup(buf_deinit) = {0};
     if (door->recorder.cluster_key != NULL) {
         const struct client_proof made = client_proof_make(request, exchange_peer(call->exchange),

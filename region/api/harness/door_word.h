@@ -12,6 +12,8 @@
 #include "conflict/base/bytes.h"
 
 #define DOOR_WORD_HEADER "x-tidemark-journal"
+/* The request follows others in its client's pipeline, and must not pass them. */
+#define DOOR_FOLLOWS_HEADER "x-tidemark-follows"
 #define DOOR_WORD_VARIABLE "TIDEMARK_DOOR_WORD"
 /* The descriptor on which small requests of the door come (net/mux/). -1: there is none. */
 #define DOOR_SOCKET_VARIABLE "TIDEMARK_DOOR_SOCKET"

@@ -4,7 +4,7 @@
  * for go before further inputs. The core's output is borrowed until its next step, so reads are
  * first copied into a queue. Each read is then followed by its own step, because its rows are valid
  * only until the next read. With store_readers, reads leave at the end of the round, and their
- * answers take the place of that queue in a later round. */
+ * answers take the place of that queue in a later round. Clients' reads of many items come last. */
 
 #include "region/process/driver/driver.h"
 
@@ -12,11 +12,12 @@
 #include "conflict/base/check.h"
 #include "region/process/base/thread.h"
 #include "region/process/driver/pacing.h"
+#include "region/process/driver/read_lines.h"
 #include "region/process/store/storage.h"
 
 /* Either limit ends a round. Bytes are limited too, because large reads make large answers. */
 enum { STEPS_PER_ROUND_MAX = 1024, READ_BYTES_PER_ROUND_MAX = 4 << 20 };
-enum { ROUNDS_HELD_MAX = 16 };
+enum { ROUNDS_HELD_MAX = 16, LINES_NS_MIN = 1000 * 1000 };
 enum { CROWDED_GROUP_BATCHES = 12, CROWDED_NS = 1000 * 1000 * 1000 };
 
 struct queued_input {
@@ -54,6 +55,10 @@ struct driver {
     uint32_t prefetched; /* inputs at the front that prefetch() has seen */
     struct queued_read *reads;
     uint32_t reads_cap, reads_first, read_count;
+
+    struct read_lines lines;
+    bool serves_lines, congested;
+    bool read_long; /* the lines have overrun their time, or their read is still under way */
 };
 
 /* ---- Queues ---- */
@@ -118,6 +123,17 @@ void driver_push(struct driver *driver, const struct region_input *in, uint64_t 
         buf_append_bytes(&queued->owned, in->bytes);
         queued->in.bytes.at = queued->owned.at;
     }
+}
+
+void driver_push_request(struct driver *driver, const struct region_input *in, bool follows)
+{
+    if (!read_lines_add(&driver->lines, in, follows))
+        driver_push(driver, in, 0);
+}
+
+uint32_t driver_waiting_count(const struct driver *driver)
+{
+    return driver->lines.count;
 }
 
 static void release_held(struct driver *driver)
@@ -198,11 +214,17 @@ static bool can_step_read(const struct driver *driver)
     return readers ? readers->ops->has_answer(readers) : driver->read_count > 0;
 }
 
+static bool has_queued(const struct driver *driver)
+{
+    return can_step_read(driver) || driver->input_count > 0;
+}
+
 static void step(struct driver *driver, struct region_input *in)
 {
     const struct loop *loop = driver->config.loop;
     /* A turn that a round has left open ends with the timeout that begins the next round. */
-    in->more |= in->kind != REGION_TIMEOUT && (can_step_read(driver) || driver->input_count > 0);
+    in->more |= in->kind != REGION_TIMEOUT &&
+                (has_queued(driver) || (driver->serves_lines && driver->lines.count > 0));
     in->mono_ns = loop->mono_ns;
     in->wall_ms = clock_wall_ms(driver->config.clock, loop->wall_ms);
     in->ahead_ms = (int64_t)(in->wall_ms - loop->wall_ms);
@@ -268,43 +290,12 @@ static void step_input(struct driver *driver)
     driver->inputs_first = (driver->inputs_first + 1) & (driver->inputs_cap - 1);
     driver->input_count--;
     pacing_note_input(&driver->pacing, &queued.in, driver->config.loop->mono_ns);
-    switch (queued.in.kind) {
-    case REGION_PEER_UP:
-    case REGION_PEER_DOWN:
-    case REGION_PEER_FRAME:
-        driver->config.events.taken(driver->config.events.context, &queued.in, queued.tag);
-        break;
-    case REGION_PERSIST_FAILED:
-        storage_resume(driver->storage);
-        break;
-    case REGION_REQUEST:
+    if (queued.in.kind == REGION_REQUEST)
         driver->read_requested |= !op_writes(queued.in.op->kind);
-        break;
-    case REGION_START:
-    case REGION_READ_DONE:
-    case REGION_PERSISTED:
-    case REGION_CALL:
-    case REGION_CALL_DONE:
-    case REGION_TRANSFER:
-    case REGION_INDEX_DELAY:
-    case REGION_SPLIT:
-    case REGION_CUT:
-    case REGION_HOLD:
-    case REGION_EXPIRY_DELAY:
-    case REGION_READ_DELAY:
-    case REGION_STALE_WINDOW:
-    case REGION_ZONES:
-    case REGION_LOG_REPLICA:
-    case REGION_EXPIRY:
-    case REGION_FORGET:
-    case REGION_HOMES:
-    case REGION_PEER_ADD:
-    case REGION_PEER_STARTED:
-    case REGION_RESOURCES:
-    case REGION_S3_DONE:
-    case REGION_TIMEOUT:
-        break;
-    }
+    else if (queued.in.kind == REGION_PERSIST_FAILED)
+        storage_resume(driver->storage);
+    else if (comes_from_peer(queued.in.kind) && queued.in.kind != REGION_CALL)
+        driver->config.events.taken(driver->config.events.context, &queued.in, queued.tag);
     step(driver, &queued.in);
     buf_reset(&queued.owned);
     loop_give_buf(driver->config.loop, &queued.owned);
@@ -347,31 +338,63 @@ static void restore_slices(struct driver *driver)
     driver->crowded_until_ns = 0;
 }
 
-void driver_round(struct driver *driver)
+/* Returns the steps that it has made. It stops at the limits of a round. */
+static uint32_t step_queued(struct driver *driver)
 {
-    restore_slices(driver);
     uint32_t steps = 0;
-    size_t read_bytes = 0;
-    if (region_deadline(driver->core) <= driver->config.loop->mono_ns) {
-        struct region_input timeout = {.kind = REGION_TIMEOUT};
-        step(driver, &timeout);
-    }
-    while (steps++ < STEPS_PER_ROUND_MAX && read_bytes < READ_BYTES_PER_ROUND_MAX) {
+    for (size_t bytes = 0; steps < STEPS_PER_ROUND_MAX && bytes < READ_BYTES_PER_ROUND_MAX;
+         steps++) {
         if (can_step_read(driver))
-            read_bytes += step_read(driver);
+            bytes += step_read(driver);
         else if (driver->input_count > 0)
             step_input(driver);
         else
             break;
     }
+    return steps;
+}
+
+/* The lines get as much time as the round's other inputs have had. A read is not interrupted, so it
+ * may take much longer. */
+static void serve_lines(struct driver *driver)
+{
+    uint64_t began_ns = uv_hrtime(), spent_ns, allowed_ns = began_ns - driver->config.loop->mono_ns;
+    allowed_ns = allowed_ns > LINES_NS_MIN ? allowed_ns : LINES_NS_MIN;
+    driver->serves_lines = true;
+    do {
+        const struct region_input in = read_lines_take(&driver->lines);
+        driver_push(driver, &in, 0);
+        step_queued(driver);
+        spent_ns = uv_hrtime() - began_ns;
+    } while (driver->lines.count > 0 && spent_ns < allowed_ns && !has_queued(driver));
+    driver->serves_lines = false;
+    driver->read_long = spent_ns > 2 * allowed_ns || can_step_read(driver);
+}
+
+/* After a long read, the other inputs get a round of their own. Their group is written at once, and
+ * their answers leave. So a write waits for two long reads at most. */
+void driver_round(struct driver *driver, bool congested)
+{
+    restore_slices(driver);
+    bool yields = driver->read_long && driver->input_count > 0;
+    if (region_deadline(driver->core) <= driver->config.loop->mono_ns) {
+        struct region_input timeout = {.kind = REGION_TIMEOUT};
+        step(driver, &timeout);
+    }
+    bool busy = step_queued(driver) > 0;
+    driver->read_long &= can_step_read(driver);
+    driver->congested = congested;
+    if (driver->lines.count > 0 && !yields && !congested && !driver->read_long)
+        serve_lines(driver);
     if (driver->config.readers)
         driver->config.readers->ops->send(driver->config.readers);
-    flush(driver, steps > 1);
+    flush(driver, busy && !yields && !driver->read_long);
 }
 
 uint64_t driver_deadline(const struct driver *driver)
 {
-    if (can_step_read(driver) || driver->input_count > 0 || driver->rounds_held > 0)
+    if (has_queued(driver) || driver->rounds_held > 0 ||
+        (driver->lines.count > 0 && !driver->congested))
         return 0;
     uint64_t core_ns = region_deadline(driver->core);
     return driver->paced && driver->pacing.due_ns < core_ns ? driver->pacing.due_ns : core_ns;
@@ -380,8 +403,8 @@ uint64_t driver_deadline(const struct driver *driver)
 bool driver_idle(const struct driver *driver)
 {
     const struct store_readers *readers = driver->config.readers;
-    return driver->read_count + driver->input_count == 0 && storage_idle(driver->storage) &&
-           (!readers || readers->ops->idle(readers));
+    return driver->read_count + driver->input_count + driver->lines.count == 0 &&
+           storage_idle(driver->storage) && (!readers || readers->ops->idle(readers));
 }
 
 const struct region *driver_core(const struct driver *driver)
@@ -415,6 +438,7 @@ struct driver *driver_new(const struct driver_config *config)
     driver->inputs_cap = driver->reads_cap = 64;
     driver->inputs = xcalloc(driver->inputs_cap, sizeof(*driver->inputs));
     driver->reads = xcalloc(driver->reads_cap, sizeof(*driver->reads));
+    read_lines_init(&driver->lines);
     driver->core = region_new(config->core);
     driver->storage = storage_new(&(struct storage_config){
         .loop = config->loop,
@@ -441,6 +465,7 @@ void driver_free(struct driver *driver)
     free(driver->held);
     for (uint32_t i = 0; i < driver->reads_cap; i++)
         buf_deinit(&driver->reads[i].keys);
+    read_lines_deinit(&driver->lines);
     free(driver->inputs);
     free(driver->reads);
     free(driver);

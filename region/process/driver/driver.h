@@ -53,10 +53,15 @@ void driver_free(struct driver *driver);
 
 /* Queues an input; its times are set when it is taken. in->bytes is copied. */
 void driver_push(struct driver *driver, const struct region_input *in, uint64_t tag);
+/* The same for a client's request, which may have to wait in read_lines.h. */
+void driver_push_request(struct driver *driver, const struct region_input *in, bool follows);
+/* The requests that wait there. */
+uint32_t driver_waiting_count(const struct driver *driver);
 /* Steps the core now, ahead of all that is queued. Only just before driver_round. */
 void driver_step_first(struct driver *driver, struct region_input *in);
-/* Once a round of the loop. */
-void driver_round(struct driver *driver);
+/* Once a round of the loop. `congested`: long answers wait, so no waiting request gets its turn.
+ * The caller then needs a round when the congestion ends. */
+void driver_round(struct driver *driver, bool congested);
 /* Monotonic time by which the next round is due. */
 uint64_t driver_deadline(const struct driver *driver);
 /* Whether nothing is queued, every read has been answered, and every batch has been written. */

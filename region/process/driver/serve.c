@@ -217,7 +217,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     struct api_request api = {
         .method = http->method, .path = http->path, .host = http->host, .body = http->body};
     struct bytes word = BYTES_NONE;
-    bool of_loader = false, of_service = false;
+    bool of_loader = false, of_service = false, follows = exchange_follows(exchange);
     /* One pass: the headers that matter are few among many. */
     for (uint32_t i = 0; i < http->header_count; i++) {
         struct bytes name = http->headers[i].name;
@@ -238,6 +238,8 @@ void serve_request(struct serve *serve, struct exchange *exchange)
             of_loader = value.len > 0;
         else if (bytes_is(name, INJECTED_HEADER))
             of_service = true;
+        else if (bytes_is(name, DOOR_FOLLOWS_HEADER))
+            follows = true;
     }
     int digit = door_word_digit(serve->door_word, word);
     struct api_client client;
@@ -262,7 +264,7 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     serve->pending_count++;
     struct region_input in = {
         .kind = REGION_REQUEST, .token = (uint64_t)(uintptr_t)request, .op = op};
-    driver_push(serve->driver, &in, 0);
+    driver_push_request(serve->driver, &in, follows);
 }
 
 /* An answer on its way out, past the faults. */

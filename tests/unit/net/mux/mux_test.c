@@ -246,6 +246,20 @@ static void held_requests_delay_no_other_up_to_the_limits(void **state)
     assert_int_equal(f.arrived, MUX_STREAMS_MAX);
 }
 
+static void waiting_requests_make_room_up_to_their_limit(void **state)
+{
+    (void)state;
+    ask(2 * MUX_WAITING_MAX, 8);
+    f.busy = true;
+    resume();
+    mux_server_note_waiting(f.answerer, 10);
+    run();
+    assert_int_equal(f.arrived, MUX_WORKING_MAX + 10);
+    mux_server_note_waiting(f.answerer, MUX_STREAMS_MAX);
+    run();
+    assert_int_equal(f.arrived, MUX_WORKING_MAX + MUX_WAITING_MAX);
+}
+
 static void a_large_request_is_not_taken(void **state)
 {
     (void)state;
@@ -316,6 +330,7 @@ int main(void)
         TEST(the_heap_is_trimmed_after_a_large_backlog),
         TEST(of_cancelled_requests_exactly_the_sent_ones_arrive),
         TEST(held_requests_delay_no_other_up_to_the_limits),
+        TEST(waiting_requests_make_room_up_to_their_limit),
         TEST(a_large_request_is_not_taken),
         TEST(answers_before_a_death_are_delivered),
         TEST(a_drain_serves_what_was_sent),

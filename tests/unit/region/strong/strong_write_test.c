@@ -9,6 +9,7 @@
 #include <cmocka.h>
 
 #include "conflict/region_id.h"
+#include "region/state/figures.h"
 #include "tests/lib/core/fixture_strong.h"
 
 static enum op_outcome outcome(struct fixture *f, struct op *op)
@@ -40,7 +41,9 @@ static void a_region_that_is_cut_off(void **state)
     cut_off(&f, 0, true);
     struct op *sent = fixture_put(&f, "tbl", "k", "sent");
     fixture_send(&f, 0, sent);
+    assert_int_equal(region_strong_waiting_count(f.nodes[0].core), 1);
     assert_int_equal(outcome(&f, sent), OP_OUTCOME_UNKNOWN);
+    assert_int_equal(region_strong_waiting_count(f.nodes[0].core), 0);
     fixture_advance(&f, 5000);
     struct op *late = fixture_put(&f, "tbl", "k", "late");
     fixture_send(&f, 0, late);

@@ -27,7 +27,7 @@ struct faulty_store {
     unsigned reads;
 };
 
-enum { TOKENS_MAX = 4000 };
+enum { TOKENS_MAX = 4000, FOLLOWING = 3840 }; /* later tokens follow in a pipeline */
 
 struct fixture {
     struct loop loop;
@@ -36,7 +36,7 @@ struct fixture {
     struct faulty_store faulty;
     struct region_config core;
     struct driver *driver;
-    bool ready;
+    bool ready, congested;
     unsigned replies, rounds;
     enum api_error error; /* of the last reply */
     struct buf body;      /* likewise */
@@ -135,7 +135,7 @@ static void on_round(void *context)
 {
     struct fixture *fixture = context;
     fixture->rounds++;
-    driver_round(fixture->driver);
+    driver_round(fixture->driver, fixture->congested);
     loop_wake_at(&fixture->loop, driver_deadline(fixture->driver));
 }
 
@@ -229,7 +229,7 @@ static void push(struct fixture *fixture, uint64_t token, const char *operation,
     struct op *op = api_parse(&config, &request, arena);
     assert_int_equal(op->result.error, API_OK);
     struct region_input in = {.kind = REGION_REQUEST, .token = token, .op = op};
-    driver_push(fixture->driver, &in, 0);
+    driver_push_request(fixture->driver, &in, token >= FOLLOWING);
 }
 
 static void await_replies(struct fixture *fixture, unsigned count)
@@ -365,6 +365,30 @@ static void test_answers_in_the_order_of_asking(void **state)
         assert_int_equal(fixture->order.at[i], i + 1);
 }
 
+static void test_reads_of_many_items_take_turns_behind_others(void **state)
+{
+    static const char scan[] = "{\"TableName\":\"orders\"}";
+    static const char batch[] =
+        "{\"RequestItems\":{\"orders\":{\"Keys\":[{\"pk\":{\"S\":\"a\"}}]}}}";
+    struct fixture *fixture = *state;
+    begin(fixture);
+    unsigned before = fixture->replies;
+    buf_reset(&fixture->order);
+    fixture->congested = true;
+    for (uint64_t token = 'a'; token <= 'c'; token++)
+        push(fixture, token, "Scan", scan);
+    push(fixture, 'B', "BatchGetItem", batch);
+    push(fixture, FOLLOWING + 'F', "GetItem", GET("a"));
+    push(fixture, 'P', "PutItem", PUT("a"));
+    await_replies(fixture, before + 1);
+    uv_run(&fixture->loop.uv, UV_RUN_NOWAIT);
+    assert_int_equal(driver_waiting_count(fixture->driver), 5);
+    assert_true(driver_deadline(fixture->driver) > 0 && !driver_idle(fixture->driver));
+    fixture->congested = false;
+    await_replies(fixture, before + 6);
+    assert_string_equal(buf_text(&fixture->order), "PaBbcF");
+}
+
 /* The core looks at queued requests before it has checked them. */
 static void test_requests_without_a_valid_key_among_others(void **state)
 {
@@ -455,6 +479,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(test_rounds_are_bounded, setup, teardown),
         cmocka_unit_test_setup_teardown(test_large_reads_are_few_a_round, setup, teardown),
         cmocka_unit_test_setup_teardown(test_answers_in_the_order_of_asking, setup, teardown),
+        cmocka_unit_test_setup_teardown(test_reads_of_many_items_take_turns_behind_others, setup,
+                                        teardown),
         cmocka_unit_test_setup_teardown(test_requests_without_a_valid_key_among_others, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(test_a_group_waits_while_input_comes, setup, teardown),

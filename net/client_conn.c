@@ -41,6 +41,11 @@ void client_conn_carry(struct client_conn *conn, struct client_request *request)
     if (conn->connect_ms == UINT64_MAX) {
         request->sent = true;
         tcp_wake(&conn->tcp);
+        if (request->once && request->bytes.len > BODY_BYTES_KEPT && conn->tcp.out.len == 0) {
+            buf_deinit(&conn->tcp.out); /* it is never sent again, and so needs no copy */
+            conn->tcp.out = request->bytes;
+            request->bytes = (struct buf){0};
+        }
         buf_append_bytes(&conn->tcp.out, buf_view(&request->bytes));
     }
 }

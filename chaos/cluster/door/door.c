@@ -170,12 +170,16 @@ static void on_answer(void *context, const struct http_answer *answer)
 void door_call_admit(struct door_call *call)
 {
     enum faults_verdict verdict = meet_rules(call, 0);
-    if (verdict == FAULTS_PASS && call->record.hit)
+    if (verdict == FAULTS_PASS && call->record.hit) {
         call_answer(call, &(struct http_answer){.status = 200, .sent = true});
-    else if (verdict == FAULTS_PASS && call->region->process != NULL)
+    } else if (verdict == FAULTS_PASS && call->region->process != NULL) {
         door_forward(call, on_answer);
-    else if (verdict != FAULTS_HOLD)
+        door_share_check(call);
+    } else if (verdict == FAULTS_HOLD) {
+        door_share_check(call);
+    } else {
         door_call_drop(call);
+    }
 }
 
 static void call_begin(struct door_call *call)
@@ -268,13 +272,18 @@ static void on_abandoned(void *context, struct exchange *exchange)
         return;
     }
     door_record_count_early(&door->recorder, &call->record, exchange);
+    door_share_check(call);
     if (!call->disconnected && exchange_inner(exchange) == NULL)
         keep_half_closed(door, call);
 }
 
+/* A pause may have stalled the requests that were under way, with the whole budget. */
 static void on_refuse(void *context, int status, struct buf *body, const char **ret_content_type)
 {
-    door_route_refuse(&((struct door *)context)->route, status, body, ret_content_type);
+    struct door *door = context;
+    if (status == 503)
+        loop_soon(door->route.cluster->loop, &door->shares);
+    door_route_refuse(&door->route, status, body, ret_content_type);
 }
 
 static void on_ended(void *context, uint64_t connection, bool reset)
@@ -381,6 +390,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     memcpy(door->word, cluster->door_word, DOOR_WORD_LEN);
     list_init(&door->calls);
     list_init(&door->half_closed);
+    door_share_init(door);
     door->server =
         address_listen(cluster->loop, address, &limits, &tls, &handler, reason, sizeof(reason));
     if (door->server == NULL) {
@@ -445,6 +455,7 @@ void door_close(struct door *door)
     door_faults_deinit(door);
     loop_expect_input(door->route.cluster->loop, NULL);
     server_close(door->server);
+    loop_task_cancel(&door->shares);
     if (door->recorder.writer != NULL)
         journal_writer_close(door->recorder.writer);
     free(door->blocks);

@@ -81,6 +81,7 @@ struct door {
     struct http_header *headers;  /* scratch of one call */
     uint32_t header_cap;
     struct loop_spin request_spin, answer_spin;
+    struct loop_task shares; /* drops the stalled requests that exceed their share */
     struct door_faults faults;
     struct door_regions *regions;
     door_observer *observer;
@@ -135,6 +136,12 @@ void door_forward_cancel(struct door_call *call);
 /* Answers the exchange. */
 void door_forward_answer(struct door_call *call, const struct http_answer *answer,
                          struct bytes body);
+
+/* ---- door_share.c ---- */
+
+void door_share_init(struct door *door);
+/* The call may have become stalled. It or others may be dropped at the end of the round. */
+void door_share_check(const struct door_call *call);
 
 /* ---- door_observer.c ---- */
 

@@ -175,6 +175,40 @@ class Crowds(unittest.TestCase):
                 self.assertEqual(self.door.get("orders", pk="small"), item(pk="small"))
         self.assertEqual([each.result() for each in large], [16_000_000] * 8)
 
+    def test_requests_for_a_paused_region_leave_room_for_the_others(self):
+        cluster = self.cluster = self.enterContext(Cluster([USA, EUROPE]))
+        for region in USA, EUROPE:
+            cluster.client(region).create("orders")
+        batch = {"orders": [{"PutRequest": {"Item": item(pk=str(key), pad="x" * 390_000)}} for key in range(25)]}
+        europe, text = cluster.client(EUROPE, through_door=True), request("BatchWriteItem", RequestItems=batch)
+        cluster.command("region", "pause", USA)
+        patient = []
+        for number in range(40):  # together they exceed the door's budget
+            patient.append(self.enterContext(socket.create_connection(("127.0.0.1", cluster.front), DEADLINE)))
+            patient[-1].sendall(text)
+            if number < 28:
+                patient.pop().close()
+            for _ in range(20):  # each is a round of the door
+                europe.call("ListTables")
+        europe.call("BatchWriteItem", RequestItems=batch)
+        self.assertEqual(list(map(status_of, patient[10:])), [None] * 2)
+        cluster.command("region", "resume", USA)
+        self.assertNotIn(None, map(status_of, patient[:10]))  # the Region may throttle some
+
+    def test_a_write_does_not_pass_the_scan_before_it_in_its_pipeline(self):
+        """That Scan waits behind a crowd of others."""
+        self.start()
+        for key in "abc":
+            self.door.put("orders", pk=key, pad="x" * 300_000)
+        for number, port in enumerate((self.cluster.front, self.cluster.port(USA))):
+            self.cluster.command("region", "pause", USA)
+            crowd = [send(port, "Scan") for _ in range(50)]
+            with send(port, "Scan", Select="COUNT") as line:
+                line.sendall(last(request("PutItem", Item=item(pk=str(number)))))
+                self.cluster.command("region", "resume", USA)
+                self.assertEqual(set(map(status_of, crowd)), {200})
+                self.assertRegex(line.makefile("rb").read(), rb'(?s)"Count":%d\b.*HTTP/1.1 200' % (3 + number))
+
     def hold(self, count):
         """Writes that wait for a lease."""
         self.start("--limits", "partitions=1,lease-ms=60000")

@@ -18,6 +18,7 @@ load; what each process takes of the processor for a write tells what the limit 
 million items, which takes a quarter of an hour and 2 GB of disk.
 `door` (door.py) counts what the journal costs, by valgrind, and `homes` (homes.py) what home rules cost.
 `links` (links.py) measures the error of a link's delay while the front door is under full load.
+`neighbours` (neighbours.py) times a small write beside large reads, a paused Region and a lost quorum.
 `dax` (dax.py) compares the processor time of a hit in DAX with that of a GetItem through the door.
 `metrics` (metrics.py) counts what CloudWatch's metrics cost, in the same way.
 `demand` (on_demand.py) times the start of a Region on demand, and reads the memory of idle Regions.
@@ -62,6 +63,7 @@ import homes
 import links
 import metrics
 import moves
+import neighbours
 import on_demand
 import peer_tls
 import reset
@@ -354,6 +356,9 @@ class Bench:
     def catchup(self) -> list[Verdict]:
         return catch_up.catch_up(self.options.beside, self.options.runs or RUNS)
 
+    def neighbours(self) -> list[Verdict]:
+        return neighbours.neighbours()
+
     def moves(self) -> list[Verdict]:
         return moves.moves()
 
@@ -370,7 +375,7 @@ class Bench:
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", "start",
-         "links", *COST_PARTS)
+         "links", "neighbours", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:

@@ -286,6 +286,7 @@ static void step_input(struct driver *driver)
     if (driver->prefetched == 0)
         prefetch(driver);
     driver->prefetched--;
+    driver->read_long = false; /* reads go first, so it has ended */
     struct queued_input queued = driver->inputs[driver->inputs_first];
     driver->inputs_first = (driver->inputs_first + 1) & (driver->inputs_cap - 1);
     driver->input_count--;

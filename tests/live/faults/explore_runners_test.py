@@ -178,7 +178,7 @@ class Pytest(Cases, unittest.TestCase):
     def test_an_interrupt_ends_the_session(self):
         project = self.apart("interrupt")
         self.assertIn("KeyboardInterrupt", project.run(*self.command(project, "interrupt"), status=2))
-        self.assertEqual((project.folder / "teardowns").read_text(), "." * 2)
+        self.assertEqual((project.folder / "teardowns").read_text(), "." * 3)
         project.wait_clean()
 
     def test_workers_are_refused_under_the_command(self):
@@ -195,7 +195,7 @@ class Hangs(unittest.TestCase):
             passing = pool.submit(jest.run, *Jest.command(jest, "hang"))
             output = pytest.run(*Pytest.command(pytest, "hang"), status=1)
         self.assertRegex(output, r"(?s)time.sleep\(600\).*Run 3 did not end within .* replay=\"lost-answer@all\"")
-        self.assertEqual((pytest.folder / "teardowns").read_text(), "." * 2)
+        self.assertEqual((pytest.folder / "teardowns").read_text(), "." * 3)
         self.assertRegex(passing.result(), r"Tests: .* 1 passed")
 
 

@@ -8,7 +8,7 @@ from __future__ import annotations
 import hashlib
 import inspect
 import re
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from functools import partial
 from pathlib import Path
 from typing import Any, Callable, Iterator
@@ -17,7 +17,8 @@ import pytest
 from _pytest.runner import CallInfo, runtestprotocol
 
 from ._cluster import Cluster
-from ._search import Run, Search, is_exit, run_check
+from ._error import TidemarkError
+from ._search import ROUTE, Run, Search, is_exit, run_check
 
 MARKER = "tidemark_explore"
 OPTIONS = "faults", "check", "depth", "runs", "time_ms", "replay", "out", "accept", "strict"
@@ -118,6 +119,10 @@ def _search(item: Any) -> Callable[[], None]:
             run.heal()  # also for the teardown, which a dead Region would fail
             if run.error is None and check:
                 run.attempt(partial(call_check, item, check), "check_failed")
+        except BaseException:  # an interrupt does not wait for healing, but a wide story would strike the teardown
+            with suppress(TidemarkError):
+                cluster.request("POST", f"{ROUTE}/pause")
+            raise
         finally:
             run.attempt(partial(_tear_down, item))
 

@@ -261,15 +261,16 @@ class Writes(Reports):
 
 
 PROGRAM = """
-import contextlib, os, sys, time
+import contextlib, json, os, sys, time
 sys.path.insert(0, sys.argv[1])
 from lib.cluster import EUROPE, USA, Client, Unknown, wait_until
 usa, europe = (Client(region, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2])) for region in (USA, EUROPE))
-def is_down():
+control = Client(None, int(os.environ["TIDEMARK_CONTROL"].rpartition(":")[2]))
+def is_down():  # a request can fail sooner, while the front door still sends the next one to the dying process
     try:
         usa.describe("orders")
     except Unknown:
-        return True
+        return json.loads(control.http("GET", "/v1/status")[2])["regions"][0]["state"] == "dead"
 for number in range(int(sys.argv[2])):
     usa.put("orders", pk=f"a{number}")
 wait_until("the Region is down", is_down)

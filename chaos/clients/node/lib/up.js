@@ -27,6 +27,7 @@ const SHAPES = {
   tls: "true, or a path or a file URL, such as 'certificates'",
   s3: "a path or a file URL, such as 's3'",
   out: "a path or a file URL, such as 'runs/explore'",
+  accept: "a path or a file URL, such as 'accepted.txt'",
   items: "the paths of each table's files, such as { orders: 'orders.json' }",
   parameters: "a value for each name, such as { Stage: 'test' }",
   limits: "a number for each name, such as { 'ttl-delay-ms': 5000 }",

@@ -12,6 +12,7 @@
 #include "tests/lib/core/fixture_strong.h"
 #include "tests/lib/signed_call.h"
 
+#define ACCOUNTS "111111111111,eu-west-1=222222222222,ap-northeast-1=333333333333"
 #define TABLE "{'TableName':'tbl'}"
 #define ARN0 "arn:aws:dynamodb:us-east-1:111111111111:table/tbl"
 #define ARN1 "arn:aws:dynamodb:eu-west-1:222222222222:table/tbl"
@@ -35,6 +36,9 @@
 #define WHOLE SERVICE(ALL_THREE) "," OTHERS
 #define POLICY "{`Version`:`2012-10-17`,`Statement`:[%s]}"
 #define ENABLED "'GlobalTableSettingsReplicationMode':'ENABLED'"
+#define DISABLED "'GlobalTableSettingsReplicationMode':'DISABLED'"
+#define MANAGED_KEY "'SSESpecification':{'Enabled':true}"
+#define WITH(members) "{'TableName':'tbl'," members "}"
 
 static const char *const arns[] = {ARN0, ARN1, ARN2};
 static struct fixture f;
@@ -45,13 +49,10 @@ static const char *call(uint32_t node, const char *operation, const char *json, 
     return signed_expect(&f, node, NULL, NULL, operation, json, part);
 }
 
-static int setup(void **state)
+static void start(const char *accounts)
 {
-    (void)state;
     fixture_init(&f, 3);
-    assert_true(accounts_read(
-        bytes_literal("111111111111,eu-west-1=222222222222,ap-northeast-1=333333333333"),
-        &f.config.accounts));
+    assert_true(accounts_read(bytes_text(accounts), &f.config.accounts));
     for (uint32_t i = 0; i < 3; i++)
         fixture_restart(&f, i);
     call(0, "CreateTable",
@@ -62,6 +63,12 @@ static int setup(void **state)
                  WHOLE),
          "'TableArn':'" ARN0 "'");
     assert_int_equal(put(&f, 0, "old", "v"), API_OK);
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    start(ACCOUNTS);
     return 0;
 }
 
@@ -221,6 +228,30 @@ static void other_requests_are_refused(void **state)
     expect_members(1);
     join(1, "");
     call(1, "CreateTable", joining(ARN0, WHOLE, ""), "ResourceInUseException");
+    call(1, "UpdateTable", WITH(MANAGED_KEY), "key that AWS manages");
+    call(1, "UpdateTable", WITH(DISABLED), "Only ENABLED settings");
+}
+
+static void an_unfit_source_is_refused(void **state)
+{
+    static const struct {
+        const char *accounts, *update, *refusal; /* without an update, node 1 joins first */
+    } rows[] = {{"111111111111,ap-northeast-1=333333333333",
+                 WITH("'ReplicaUpdates':[{'Create':{'RegionName':'eu-west-1'}}]"),
+                 "in one account"},
+                {ACCOUNTS, WITH(DISABLED), "source^s GlobalTableSettingsReplicationMode"},
+                {ACCOUNTS, WITH(MANAGED_KEY), "key that AWS manages"},
+                {"222222222222,us-east-1=111111111111", NULL, "an account of its own"}};
+    for (size_t i = 0; i < array_len(rows); i++) {
+        start(rows[i].accounts);
+        if (rows[i].update)
+            call(0, "UpdateTable", rows[i].update, "");
+        else
+            join(1, "");
+        fixture_advance(&f, 3000);
+        call(2, "CreateTable", joining(ARN0, WHOLE, ""), rows[i].refusal);
+        teardown(state);
+    }
 }
 
 static void replication_waits_for_its_permissions(void **state)
@@ -401,6 +432,7 @@ int main(void)
         TEST(replicas_join_with_their_own_settings),
         TEST(each_missing_permission_is_named),
         TEST(other_requests_are_refused),
+        cmocka_unit_test(an_unfit_source_is_refused),
         TEST(replication_waits_for_its_permissions),
         TEST(settings_need_the_permission_of_each_member),
         TEST(after_twenty_hours_the_replica_leaves),

@@ -343,15 +343,16 @@ static bool sync_batches(uint32_t steps)
     return steps == 0;
 }
 
-static void a_crash_leaves_the_replica_whole_or_absent(void **state)
+static void crash_at_each_step(void **state, uint32_t joiner)
 {
     uint32_t absent = 0, whole = 0;
     for (uint32_t run = 0, more = true; more; run++) {
         uint32_t crashed = run % 4; /* 3: all of them */
-        join(1, "");
+        if (joiner == 2)
+            join(1, "");
         for (uint32_t i = 0; i < 3; i++)
             f.nodes[i].hold_disk = true;
-        struct op *op = signed_send(&f, 2, NULL, NULL, "CreateTable",
+        struct op *op = signed_send(&f, joiner, NULL, NULL, "CreateTable",
                                     joining(ARN0, WHOLE, ",'Tags':[{'Key':'a','Value':'b'}]"));
         more = sync_batches(run / 4) || crashed < 3;
         bool acknowledged = fixture_replied(&f, op) != 0 && op->result.error == API_OK;
@@ -369,13 +370,15 @@ static void a_crash_leaves_the_replica_whole_or_absent(void **state)
                 fixture_start(&f, i);
         }
         fixture_advance(&f, 5000);
-        bool exists = fixture_table(&f, 2, "tbl") != NULL;
+        bool exists = fixture_table(&f, joiner, "tbl") != NULL;
         assert_true(exists || !acknowledged);
-        expect_members(exists ? 3 : 2);
+        expect_members(joiner + exists);
+        assert_int_equal(describe(&f, 0)->mode == TABLE_REGIONAL, joiner + exists == 1);
         if (exists) {
-            expect_at("old", "111");
-            policy_at(2, "ReplicateSettings");
-            call(2, "ListTagsOfResource", "{'ResourceArn':'" ARN2 "'}", "'Key':'a'");
+            expect_at("old", joiner == 2 ? "111" : "11");
+            policy_at(joiner, "ReplicateSettings");
+            call(joiner, "ListTagsOfResource",
+                 text_of(&arena, "{'ResourceArn':'%s'}", arns[joiner]), "'Key':'a'");
         }
         ++*(exists ? &whole : &absent);
         teardown(state);
@@ -383,6 +386,12 @@ static void a_crash_leaves_the_replica_whole_or_absent(void **state)
     }
     assert_in_range(absent, 2, 8);
     assert_in_range(whole, 20, 400);
+}
+
+static void a_crash_leaves_the_replica_whole_or_absent(void **state)
+{
+    crash_at_each_step(state, 1); /* this join makes a regional table global */
+    crash_at_each_step(state, 2);
 }
 
 #define USER(name, more, action)                                                                   \

@@ -4,6 +4,7 @@
 #include "region/control/control_scaling.h"
 
 #include "conflict/region_id.h"
+#include "region/catalog/cross_account.h"
 #include "region/catalog/membership.h"
 #include "region/control/control.h"
 #include "region/control/control_throughput.h"
@@ -13,6 +14,11 @@ static bool is_usable(const struct table_state *table)
 {
     return table && !table->hidden &&
            (table->d.table.status == TABLE_ACTIVE || table->d.table.status == TABLE_UPDATING);
+}
+
+static bool may_replicate(const struct region *region, struct op *op, const struct description *d)
+{
+    return !d->table.spans_accounts || cross_account_admits_settings(region, op, d);
 }
 
 /* ---- Targets ---- */
@@ -244,6 +250,9 @@ bool scaling_change(struct region *region, struct op *op, uint64_t token)
     if (!edit_target(region, op, had, &target))
         return false;
     check(table != NULL);
+    /* A read target is a replica's own, even across accounts (V2globaltables_MA_HowItWorks). */
+    if (asked->address.writes && !may_replicate(region, op, &table->d))
+        return false;
     lists_hold(table->d.table.lists, op->arena);
     asked->found = arena_new(op->arena, struct scaling_found);
     *asked->found = found_of(&table->d.table, asked->address, &target);
@@ -393,6 +402,8 @@ bool scaling_update_replicas(struct region *region, struct op *op, uint64_t toke
     if (!is_usable(table))
         return op_fail(op, API_RESOURCE_IN_USE,
                        "The resource which you are attempting to change is in use.");
+    if (!may_replicate(region, op, &table->d))
+        return false;
     cleanup(description_deinit) struct description next = description_copy(&table->d);
     for (uint32_t i = 0; i < asked->update_count; i++) {
         if (!check_update(op, &table->d.table, &asked->updates[i]))

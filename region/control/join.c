@@ -8,6 +8,7 @@
 #include "region/catalog/key_loss.h"
 #include "region/catalog/membership.h"
 #include "region/control/control.h"
+#include "region/control/control_throughput.h"
 #include "region/op/authorize.h"
 #include "region/op/op_policy.h"
 
@@ -154,6 +155,7 @@ static void add_member(struct region *region, struct op *op, struct table_state 
 {
     struct change_op *change = change_new(table);
     change->target = in->peer;
+    overrides_set(region, op->control, &change->next);
     replicas_set_keys(region, op->control, &change->next);
     replicas_add(region, change);
     cross_account_add(region, &change->next, in->peer, ask);

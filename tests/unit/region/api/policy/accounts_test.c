@@ -295,6 +295,42 @@ static void settings_need_the_permission_of_each_member(void **state)
     call(1, "DescribeTimeToLive", TABLE, "'AttributeName':'t'");
 }
 
+static void scale(uint32_t node, const char *operation, const char *json, const char *part)
+{
+    region_expect(&f, node, operation, json_quoted(&arena, json), json_quoted(&arena, part));
+    fixture_advance(&f, 3000);
+}
+
+#define TARGET(side, more)                                                                         \
+    "{'ServiceNamespace':'dynamodb','ResourceId':'table/tbl',"                                     \
+    "'ScalableDimension':'dynamodb:table:" side "CapacityUnits'" more "}"
+#define UP_TO(units) ",'MinCapacity':1,'MaxCapacity':" #units
+
+static void only_the_auto_scaling_of_reads_is_a_replicas_own(void **state)
+{
+    static const char writes[] = WITH(
+        "'ProvisionedWriteCapacityAutoScalingUpdate':{'MinimumUnits':1,'MaximumUnits':9,"
+        "'ScalingPolicyUpdate':{'TargetTrackingScalingPolicyConfiguration':{'TargetValue':40}}}");
+    (void)state;
+    join(1, "");
+    call(0, "UpdateTable",
+         WITH("'BillingMode':'PROVISIONED',"
+              "'ProvisionedThroughput':{'ReadCapacityUnits':5,'WriteCapacityUnits':5}"),
+         "");
+    call(0, "UpdateTableReplicaAutoScaling", writes, "");
+    attach(0, SERVICE(READ "," WRITE));
+    call(1, "UpdateTableReplicaAutoScaling", writes, "dynamodb:ReplicateSettings");
+    scale(1, "RegisterScalableTarget", TARGET("Write", UP_TO(8)), "dynamodb:ReplicateSettings");
+    scale(1, "DeregisterScalableTarget", TARGET("Write", ""), "AccessDeniedException");
+    scale(1, "RegisterScalableTarget", TARGET("Read", UP_TO(7)), "ScalableTargetARN");
+    attach(0, WHOLE);
+    scale(1, "RegisterScalableTarget", TARGET("Write", UP_TO(8)), "ScalableTargetARN");
+    scale(0, "DescribeScalableTargets", TARGET("Write", ""), UP_TO(8));
+    scale(0, "DescribeScalableTargets", TARGET("Read", ""), "[]");
+    join(2, "");
+    scale(2, "DescribeScalableTargets", TARGET("Read", ""), UP_TO(7));
+}
+
 static void after_twenty_hours_the_replica_leaves(void **state)
 {
     (void)state;
@@ -444,6 +480,7 @@ int main(void)
         cmocka_unit_test(an_unfit_source_is_refused),
         TEST(replication_waits_for_its_permissions),
         TEST(settings_need_the_permission_of_each_member),
+        TEST(only_the_auto_scaling_of_reads_is_a_replicas_own),
         TEST(after_twenty_hours_the_replica_leaves),
         TEST(a_wiped_replica_gets_its_last_policy_back),
         TEST(a_crash_leaves_the_replica_whole_or_absent),

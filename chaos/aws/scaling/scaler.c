@@ -192,12 +192,19 @@ static void on_updated(void *context, const struct aws_reply *reply)
     adjust_first(scaler);
 }
 
+/* Replicas share their write units. Those in several accounts share their read units too. */
+static bool is_override(const json_t *scaled, const json_t *replicas)
+{
+    return !json_get_flag(scaled, "writes") &&
+           json_has_text(json_array_get(replicas, 0), "GlobalTableSettingsReplicationMode",
+                         "ENABLED_WITH_OVERRIDES");
+}
+
 /* Repeating the read units leaves the other replicas' as they are. */
 static json_t *describe_update(const struct scaler *scaler, const json_t *scaled,
-                               const json_t *throughput, bool global)
+                               const json_t *throughput, bool overrides)
 {
     const char *index = json_get_text(scaled, "index");
-    bool overrides = global && !json_get_flag(scaled, "writes");
     json_t *units = json_pack(
         "{s:O, s:O*}", "ReadCapacityUnits", json_object_get(throughput, "ReadCapacityUnits"),
         "WriteCapacityUnits", overrides ? NULL : json_object_get(throughput, "WriteCapacityUnits"));
@@ -226,7 +233,7 @@ static uint64_t wish_of(const json_t *scaled, uint64_t units)
     return wish != 0 && json_get_whole(scaled, "units") == units ? wish : units;
 }
 
-/* Replicas share their write units, so these follow the highest wish of those that run. */
+/* Shared units follow the highest wish of the replicas that run. One may lack a read target. */
 static uint64_t choose_step(struct aws_region *region, json_t *scaled, const json_t *replicas)
 {
     const struct tracking tracking = tracking_of(scaled);
@@ -244,7 +251,7 @@ static uint64_t choose_step(struct aws_region *region, json_t *scaled, const jso
         return within;
     }
     uint64_t step = wish_of(scaled, tracking.units);
-    if (step == tracking.units || !json_get_flag(scaled, "writes"))
+    if (step == tracking.units || is_override(scaled, replicas))
         return step;
     json_each(replica, replicas) {
         const struct region_process *process =
@@ -252,8 +259,10 @@ static uint64_t choose_step(struct aws_region *region, json_t *scaled, const jso
         const struct aws_region *other = process != NULL ? aws_region_of(process) : NULL;
         if (other == NULL || !other->started || other->paused)
             continue;
-        uint64_t wish =
-            wish_of(aws_find(other, &scaled_kind, json_get_text(scaled, "name")), tracking.units);
+        const json_t *theirs = aws_find(other, &scaled_kind, json_get_text(scaled, "name"));
+        if (theirs == NULL && !json_get_flag(scaled, "writes"))
+            continue;
+        uint64_t wish = wish_of(theirs, tracking.units);
         step = wish > step ? wish : step;
     }
     return step;
@@ -297,7 +306,7 @@ static void on_described(void *context, const struct aws_reply *reply)
         adjust_next(scaler);
     else
         aws_ask(scaler->region, "UpdateTable",
-                describe_update(scaler, scaled, throughput, json_array_size(replicas) > 0),
+                describe_update(scaler, scaled, throughput, is_override(scaled, replicas)),
                 on_updated, scaler);
 }
 

@@ -11,6 +11,7 @@ from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, item, main, wait_until
 from lib.minutes import CLOUDWATCH, SCALING, Minutes
+from replication import accounts_test as accounts
 
 try:
     import boto3
@@ -29,7 +30,7 @@ def address(side, index=False):
 
 
 class Case(unittest.TestCase):
-    def start(self, *options, regions=(USA, EUROPE), mode="on"):
+    def start(self, *options, regions=(USA, EUROPE), mode="on", spread=True):
         """A table and an index with 10 units of each kind. A read of one of KEYS takes 20 units."""
         cluster = self.cluster = self.enterContext(Minutes("--auto-scaling", mode, *options, regions=regions))
         cluster.tick(*regions)
@@ -44,6 +45,8 @@ class Case(unittest.TestCase):
             client.call("PutItem", loader, TableName="orders", Item=item(pk=key, g=key, text="x" * 81000))
         for index in False, True:
             self.track(USA, address("Write", index))
+        if not spread:
+            return cluster
         for region in regions[1:]:
             wait_until("it can be added", lambda: client.call("UpdateTable", loader, TableName="orders",
                                                               ReplicaUpdates=[{"Create": {"RegionName": region}}]))
@@ -259,6 +262,28 @@ class Scaling(Case):
         cluster.wait_converged("orders")
         cluster.tick(USA, minutes=18)
         wait_until("the writes have fallen", lambda: self.units(EUROPE, "Write") == 10)
+
+    def test_reads_across_accounts_follow_the_highest_wish(self):
+        cluster = self.start(*accounts.OPTIONS, spread=False)
+        usa, shared = cluster.client(USA), {"TableName": "orders", "GlobalTableSettingsReplicationMode": "ENABLED"}
+        self.track(USA, address("Read"))
+        usa.call("UpdateTable", **shared)
+        usa.call("PutResourcePolicy", ResourceArn=accounts.arn(USA), Policy=accounts.policy(USA))
+        wait_until("it joins", lambda: cluster.client(EUROPE).call(
+            "CreateTable", **shared, GlobalTableSourceArn=accounts.arn(USA), ResourcePolicy=accounts.policy(EUROPE)))
+        cluster.wait_members("orders", cluster.regions)
+        self.track(EUROPE, address("Read", True), 2)  # the other replica has no such target, and so no say
+        cluster.alarms(USA)  # returns when its scaler has listed the targets
+        for _ in range(2):
+            self.read(EUROPE, 840)
+            cluster.tick(EUROPE)
+        self.assertEqual(self.units(EUROPE), 20)
+        wait_until("the reads have risen in both", lambda: self.units(USA) == 20)
+        cluster.tick(EUROPE, minutes=16)
+        self.assertEqual(self.units(EUROPE), 20)
+        wait_until("the index has fallen", lambda: self.units(USA, index=True) == 2)
+        cluster.tick(USA, minutes=18)
+        wait_until("the reads have fallen", lambda: self.units(EUROPE) == 10)
 
     def test_a_new_replica_inherits_targets_that_are_younger_than_the_global_table(self):
         cluster = self.start()

@@ -11,7 +11,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
 from aws.triggers_test import TABLE
-from lib.cluster import DEADLINE, EUROPE, USA, ApiError, item, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, ROOT, USA, ApiError, item, main, wait_until
 from lib.minutes import Minutes
 
 STACK = """
@@ -41,6 +41,17 @@ functions:
           maximumRetryAttempts: 1
           functionResponseType: ReportBatchItemFailures
           filterPatterns: [{dynamodb: {Keys: {pk: {S: [audited]}}}}]
+"""
+PRINT_ALARMS = f"""
+import json, os, sys
+sys.path.insert(0, "{ROOT}/tests/live")
+from lib.minutes import CLOUDWATCH, EUROPE, USA, Client
+door = Client(USA, int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2]))
+for region in USA, EUROPE:
+    answer = door.http("POST", "/", b"{{}}", {{"host": region + ".localhost",
+        "x-amz-target": CLOUDWATCH + ".DescribeAlarms", "content-type": "application/x-amz-json-1.0"}})[2]
+    print(region, *(alarm["AlarmName"] for alarm in json.loads(answer)["MetricAlarms"]), flush=True)
+door.put("orders", pk="done")
 """
 
 
@@ -150,6 +161,21 @@ class Stacks(unittest.TestCase):
             if cause is not None:
                 self.assertIn(cause, notes.pop(f"Row{number}", ""), resource)
         self.assertEqual(notes, {})
+
+    def test_4_up_and_a_scenario_make_a_stack_in_each_region_of_a_list(self):
+        (self.folder / "both.yaml").write_text(STACK)
+        options = (f"--parameters=AWS::Region={EUROPE},{USA}", *STANDBY)
+        with Minutes(f"--tables={self.folder}/both.yaml", *options) as cluster:
+            self.assertEqual([list(cluster.alarms(region)) for region in (USA, EUROPE)], [["primary"], ["standby"]])
+        (self.folder / "run.json").write_text(json.dumps({
+            "name": "stacks", "cluster": {"regions": [USA, EUROPE], "tables": ["both.yaml"],
+                                          "parameters": [option.partition("=")[2] for option in options]},
+            "workload": {"kind": "exec", "exec": ["/usr/bin/python3", "-B", "-c", PRINT_ALARMS]},
+            "phases": [{"for": "100ms", "until": {"writes": 1}}]}))
+        done = subprocess.run([cluster.program, "chaos", "run", "run.json", "--out", "out"], cwd=self.folder,
+                              text=True, capture_output=True, timeout=DEADLINE, check=False)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        self.assertRegex((self.folder / "out/exec.log").read_text(), f"{USA} primary\n.*{EUROPE} standby\n")
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Global tables whose replicas lie in different accounts: by AWS's SDK, from the CDK's templates, and in runs."""
+"""Global tables whose replicas lie in different accounts: by AWS's SDK, from the CDK's templates, and in runs.
+`cdk synth` with aws-cdk-lib 2.278.0 makes exactly these templates of a TableV2 and a TableV2MultiAccountReplica."""
 
 import json
 import subprocess

@@ -4,9 +4,11 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/tables/sources/template_internal.h"
+#include "chaos/tables/sources/unread.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
+#include "conflict/base/spelling.h"
 #include "conflict/region_id.h"
 #include "region/iam/principal.h"
 #include "region/table/arn.h"
@@ -56,6 +58,15 @@ static const struct resource_type *type_of(const struct node *resource)
     for (size_t i = 0; i < array_len(types); i++)
         if (node_has_text(node_find(resource, "Type"), types[i].name))
             return &types[i];
+    return NULL;
+}
+
+/* Real types, such as the clusters of DAX and EKS, are only three letters apart. */
+const char *resources_nearest_type(const char *text)
+{
+    for (size_t i = 0; i < array_len(types); i++)
+        if (spelling_distance(text, types[i].name) < 3)
+            return types[i].name;
     return NULL;
 }
 
@@ -288,6 +299,8 @@ static void read_event(struct template_scope *scope, struct resource_plan plan,
             return;
         known = scope_fail(scope, entry, "only an event of the type DynamoDB reads a stream here");
     }
+    static const char *const keys[] = {"Type", "Properties"};
+    unread_note_keys(plans, plan.file, id, event, keys, array_len(keys));
     if (known && template_evaluate(scope, alias, &alias) && has_room(scope, entry))
         properties = plans_own(plans, evaluate(scope, node_find(event, "Properties"), NULL, 0));
     bool has_alias = properties != NULL && alias != NULL && alias->text != NULL;
@@ -307,6 +320,11 @@ static void read_event(struct template_scope *scope, struct resource_plan plan,
         add_plan(plans, plan, request != NULL ? request : plan_left_out_mapping(id, NULL));
 }
 
+static bool is_stream_event(const struct node *node)
+{
+    return node_has_text(node_find(node, "Type"), "DynamoDB") && node_find(node, "Properties");
+}
+
 static void read_events(struct template_scope *scope, struct resource_plan function,
                         const struct node *resource)
 {
@@ -323,6 +341,14 @@ static void read_events(struct template_scope *scope, struct resource_plan funct
         leave_out(scope, function.file, function.line, function.logical_id);
         add_plan(scope->plans, function, plan_left_out_mapping(function.logical_id, NULL));
         return;
+    }
+    for (const struct node *at = map != NULL ? map->first : NULL; at && at->key; at = at->next) {
+        if (strcmp(at->key, "Events") == 0 || strcmp(at->key, "<<") == 0 ||
+            !template_holds(at, is_stream_event))
+            continue;
+        scope_fail(scope, at, "the event under '%.64s' belongs in Properties.Events", at->key);
+        leave_out(scope, function.file, at->key_line, function.logical_id);
+        add_plan(scope->plans, function, plan_left_out_mapping(function.logical_id, NULL));
     }
     const struct node *alias = node_find(map, "AutoPublishAlias");
     for (const struct node *at = events != NULL ? events->first : NULL; at != NULL; at = at->next)

@@ -10,5 +10,7 @@
 /* Whether resources_read, or a table as its auto scaling, reads a resource of this Type. */
 bool resources_is_read(const struct node *resource);
 void resources_read(struct template_scope *of_tables, const char *file);
+/* The type that Tidemark makes and that `text` misspells. NULL: there is none. */
+const char *resources_nearest_type(const char *text);
 
 #endif

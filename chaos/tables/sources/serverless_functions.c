@@ -10,8 +10,10 @@
 #include "chaos/base/text/text.h"
 #include "chaos/tables/sources/template_internal.h"
 #include "chaos/tables/sources/translate.h"
+#include "chaos/tables/sources/unread.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/spelling.h"
 
 enum { COMPILED_MAX = 1000 }; /* functions and mappings; CloudFormation takes 500 resources */
 
@@ -206,6 +208,30 @@ static void name_function(struct function *function)
     function->id = keep(function->service, &id);
 }
 
+static bool is_like_stream(const struct node *node)
+{
+    bool has_arn = node_find(node, "arn") != NULL;
+    return (has_arn && node_has_text(node_find(node, "type"), "dynamodb")) ||
+           (node->key != NULL && (has_arn || node->parent->key == NULL) &&
+            spelling_distance(node->key, "stream") < 2);
+}
+
+/* Plugins add keys to functions and events, so only a key that holds a stream event is a mistake.
+ */
+static void note_stray_streams(const struct function *function, const struct node *map)
+{
+    for (const struct node *at = map->first; at != NULL && at->key != NULL; at = at->next) {
+        if (map == function->written
+                ? strcmp(at->key, "events") == 0 || !template_holds(at, is_like_stream)
+                : !is_like_stream(at))
+            continue;
+        char *note cleanup(text_release) = text_new(
+            "left out: '%.64s' makes no trigger; write `- stream:` under `events`", at->key);
+        plans_note_at(function->service->scope->plans, function->service->file, at->key_line,
+                      function->written->key, note);
+    }
+}
+
 static void add_function(struct service *service, struct node *resources,
                          const struct node *written)
 {
@@ -224,6 +250,7 @@ static void add_function(struct service *service, struct node *resources,
     } else {
         add_value(service, properties, "FunctionName", name);
     }
+    note_stray_streams(&function, written);
     if (events == NULL || !is_known(service, events, written->key))
         return;
     if (events->kind == NODE_MAP && node_find(events, "stream") != NULL)
@@ -232,8 +259,13 @@ static void add_function(struct service *service, struct node *resources,
     for (const struct node *at = events->kind == NODE_LIST ? events->first : NULL; at;
          at = at->next) {
         const struct node *stream = node_find(at, "stream");
-        if (is_known(service, at, written->key) && stream != NULL)
+        if (is_known(service, at, written->key) && stream != NULL) {
+            unread_note_keys(service->scope->plans, service->file, written->key, at, &stream->key,
+                             1);
             add_mapping(&function, stream);
+        } else {
+            note_stray_streams(&function, at);
+        }
     }
 }
 

@@ -3,9 +3,11 @@
 #include "chaos/tables/sources/unread.h"
 
 #include "chaos/base/text/text.h"
+#include "chaos/scenario/fields.h"
 #include "chaos/tables/sources/resources.h"
 #include "chaos/tables/sources/template_internal.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 
 static bool has_prefix(const char *text, const char *prefix)
 {
@@ -47,6 +49,9 @@ bool unread_names_table(struct template_scope *scope, const struct node *node, c
         return false;
     const struct node *value;
     const char *key = node->key != NULL || node->parent == NULL ? node->key : node->parent->key;
+    if (node->key != NULL && strcmp(key, "Value") == 0 &&
+        node_has_text(node_find(node->parent, "Name"), "TableName"))
+        key = "TableName";
     bool found =
         refers_to_table(scope, node) || (key != NULL && strcasestr(key, "table") != NULL &&
                                          template_evaluate(scope, node, &value) && value != NULL &&
@@ -54,6 +59,26 @@ bool unread_names_table(struct template_scope *scope, const struct node *node, c
     for (const struct node *at = node->first; at != NULL && !found; at = at->next)
         found = unread_names_table(scope, at, names);
     return found;
+}
+
+void unread_note_keys(struct table_plans *plans, const char *file, const char *name,
+                      const struct node *map, const char *const *known, uint32_t known_count)
+{
+    for (const struct node *at = map != NULL ? map->first : NULL; at && at->key; at = at->next) {
+        /* Merge keys and functions are no mistakes, and are told where they are read. */
+        bool is_known = strcmp(at->key, "<<") == 0 || has_prefix(at->key, "Fn::");
+        for (uint32_t i = 0; i < known_count; i++)
+            is_known |= strcmp(at->key, known[i]) == 0;
+        if (is_known)
+            continue;
+        bool is_shown = plans->note_count < PLAN_NOTES_MAX;
+        const char *meant = is_shown ? field_nearest(at->key, known, known_count) : NULL;
+        struct buf note cleanup(buf_deinit) = {0};
+        buf_printf(&note, "left out: Tidemark reads no key '%.64s' at this level", at->key);
+        if (meant != NULL)
+            buf_printf(&note, "; did you mean '%s'?", meant);
+        plans_note_at(plans, file, at->key_line, name, buf_text(&note));
+    }
 }
 
 /* The note on a resource that may hide tables or triggers. Empty: it needs none. NULL: it is no
@@ -89,24 +114,44 @@ static bool is_read(const struct template_scope *scope, const struct node *resou
 static void note_resource(struct template_scope *scope, const char *file,
                           const struct node *resource, const json_t *names)
 {
+    /* CloudFormation's, and then SAM's. A function's misplaced Events have a note of their own. */
+    static const char *const attributes[] = {"Type",
+                                             "Properties",
+                                             "Condition",
+                                             "DependsOn",
+                                             "Metadata",
+                                             "Description",
+                                             "Version",
+                                             "CreationPolicy",
+                                             "DeletionPolicy",
+                                             "UpdatePolicy",
+                                             "UpdateReplacePolicy",
+                                             "Connectors",
+                                             "IgnoreGlobals",
+                                             "Events"};
     const struct node *written = node_find(resource, "Type");
     const char *type = written != NULL && written->text != NULL ? written->text : "";
     const char *hidden = find_hidden(scope, resource);
     bool included, is_loop = has_prefix(resource->key, "Fn::ForEach");
     if (template_includes(scope, resource, &included) && !included)
         return;
+    if (template_is_table(resource) || resources_is_read(resource))
+        unread_note_keys(scope->plans, file, resource->key, resource, attributes,
+                         array_len(attributes));
     if (hidden != NULL && *hidden != 0)
         plans_note_at(scope->plans, file, resource->line, resource->key, hidden);
     if (hidden != NULL || is_read(scope, resource) || has_prefix(type, "AWS::IAM::") ||
         strcmp(type, "AWS::Serverless::Connector") == 0)
         return;
-    if (strcasestr(type, "DynamoDB") == NULL &&
+    const char *meant = resources_nearest_type(type);
+    if (meant == NULL && strcasestr(type, "DynamoDB") == NULL &&
         !unread_names_table(scope, is_loop ? resource : node_find(resource, "Properties"), names))
         return;
     bool is_custom = has_prefix(type, "Custom::") || strstr(type, "::CustomResource") != NULL;
     char *note cleanup(text_release) =
         is_custom ? text_new("left out: it names a table, but Tidemark runs no custom resource; "
                              "write any replicas or settings that it adds into the table")
+        : meant   ? text_new("left out: there is no Type '%s'; did you mean '%s'?", type, meant)
         : is_loop ? text_new("left out: it names a table, but Tidemark expands no Fn::ForEach")
                   : text_new("left out: it names a table, but Tidemark does not make the Type '%s'",
                              type);

@@ -8,6 +8,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/item_text.h"
+#include "chaos/tables/sources/unread.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -176,6 +177,32 @@ static void add_items(struct reader *reader, struct table_plans *plans, struct t
     }
 }
 
+static void note_keys(struct table_plans *plans, const char *file, const char *name,
+                      const struct node *table)
+{
+    static const char *const of_table[] = {
+        "TableName",         "KeyAttributes", "NonKeyAttributes",           "TableFacets",
+        "TableData",         "DataAccess",    "GlobalSecondaryIndexes",     "LocalSecondaryIndexes",
+        "SampleDataFormats", "BillingMode",   "ProvisionedCapacitySettings"};
+    static const char *const lists[] = {"TableFacets", "GlobalSecondaryIndexes",
+                                        "LocalSecondaryIndexes"};
+    static const char *const of_element[] = {
+        "FacetName",         "KeyAttributeAlias", "TableData",     "NonKeyAttributes", "DataAccess",
+        "SampleDataFormats", "IndexName",         "KeyAttributes", "Projection"};
+    static const char *const of_key[] = {"PartitionKey", "SortKey"};
+    unread_note_keys(plans, file, name, table, of_table, array_len(of_table));
+    unread_note_keys(plans, file, name, node_find(table, "KeyAttributes"), of_key,
+                     array_len(of_key));
+    for (size_t i = 0; i < array_len(lists); i++) {
+        const struct node *list = node_find(table, lists[i]);
+        for (const struct node *at = list != NULL ? list->first : NULL; at != NULL; at = at->next) {
+            unread_note_keys(plans, file, name, at, of_element, array_len(of_element));
+            unread_note_keys(plans, file, name, node_find(at, "KeyAttributes"), of_key,
+                             array_len(of_key));
+        }
+    }
+}
+
 static void read_table(struct reader *reader, struct template_scope *scope,
                        const struct node *table)
 {
@@ -185,6 +212,7 @@ static void read_table(struct reader *reader, struct template_scope *scope,
     const struct node *facets = node_find(table, "TableFacets");
     if (plan == NULL)
         return;
+    note_keys(scope->plans, reader->file, plan->name, table);
     add_items(reader, scope->plans, plan, table);
     for (const struct node *at = facets != NULL ? facets->first : NULL; at; at = at->next)
         add_items(reader, scope->plans, plan, at);

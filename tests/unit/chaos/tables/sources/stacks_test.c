@@ -132,6 +132,10 @@ static void what_names_a_table_and_is_not_made_gets_a_note(void **state)
         {OTHER("AWS::A::B", "A: 'arn:aws:dynamodb:eu-west-1:1:table/cats'"), "", UNMADE},
         {OTHER("AWS::A::B", "TableName: !Ref Role"), "Role=dogs", UNMADE},
         {OTHER("AWS::A::B", "TableName: cats, PathPart: dogs, Name: Dogs"), "", SILENT},
+        {OTHER("AWS::A::B", "A: [{Name: TableName, Value: !Ref Role}]"), "Role=dogs", UNMADE},
+        {OTHER("AWS::A::B", "A: [{Name: QueueName, Value: dogs}]"), "", SILENT},
+        {OTHER("AWS::Cloudwatch::Alarm", ""), "", "did you mean 'AWS::CloudWatch::Alarm'?\n<"},
+        {OTHER("AWS::EKS::Cluster", ""), "", SILENT},
         {OTHER("AWS::IAM::Policy", "A: !Ref Dogs"), "", SILENT},
         {OTHER("AWS::Lambda::Function", "Environment: {TABLE: !Ref Dogs}"), "", SILENT},
         {OTHER("Custom::A, Condition: First", "A: !Ref Dogs"), "AWS::Region=eu-west-1", "notes:<"},
@@ -217,6 +221,48 @@ static void a_stream_event_makes_a_mapping(void **state)
     assert_rows(rows, array_len(rows));
 }
 
+#define SAM(properties) OTHER("AWS::Serverless::Function", properties)
+#define CHANGES(beside) "{E: {Type: DynamoDB, Properties: {Stream: a}, " beside "}}"
+#define FUNCTION(settings) SERVICE("{a: {" settings "}}", "")
+#define PARTITION "PartitionKey: {AttributeName: id, AttributeType: S}"
+#define MODEL(keys, rest)                                                                          \
+    "DataModel: [{TableName: dogs, KeyAttributes: {" PARTITION keys "}, " rest "}]"
+#define STRAY(key) "left out: Tidemark reads no key '" key "' at this level"
+
+static void a_stray_key_gets_a_note(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {OTHER("AWS::CloudWatch::Alarm, Conditon: First", ""), "",
+         "notes:f:3: X: " STRAY("Conditon") "; did you mean 'Condition'?\n<"},
+        {STACK(GLOBAL("\"%s\\n and more\": a, ", REPLICAS)), "", STRAY("%s? and more") "\n<"},
+        {OTHER("AWS::Serverless::Function, Connectors: {}, IgnoreGlobals: a, Metadata: {}", ""), "",
+         SILENT},
+        {OTHER("AWS::Serverless::Function, Events: " CHANGES(""), ""), "",
+         "notes:f:3: X: left out: its events belong in Properties.Events\n<"},
+        {SAM("Events: " CHANGES("Enabled: false")), "", "X.E: " STRAY("Enabled") "\n<"},
+        {SAM("Triggers: " CHANGES("")), "", "'Triggers' belongs in Properties.Events\n<"},
+        {SAM("Environment: {Variables: {Type: DynamoDB, Stream: a}}, Events: " CHANGES("")), "",
+         SILENT},
+        {EVENT("a, filterPatterns: []"), "", "tell-us: " STRAY("filterPatterns") "\n<"},
+        {FUNCTION("event: [{stream: a}]"), "", "a: left out: 'event' makes no trigger"},
+        {FUNCTION("stream: {arn: a}"), "", "'stream' makes no trigger"},
+        {FUNCTION("events: [{streams: a}]"), "", "'streams' makes no trigger"},
+        {FUNCTION("events: [{changes: {type: dynamodb, arn: a}}]"), "", "'changes' makes no"},
+        {FUNCTION("environment: {stream: a}, warmup: [b], events: [{sqs: {arn: c}}, [d], e]"), "",
+         SILENT},
+        {MODEL("", "tableData: []"), "", STRAY("tableData") "; did you mean 'TableData'?\n<"},
+        {MODEL("", "TableFacets: [{Rows: []}, [a]]"), "", STRAY("Rows")},
+        {MODEL(", RangeKey: {}", ""), "", STRAY("RangeKey")},
+        {MODEL("", "GlobalSecondaryIndexes: [{IndexName: own, Projection: {ProjectionType: ALL}, "
+                   "KeyAttributes: {" PARTITION "}, SortKey: {}}]"),
+         "", STRAY("SortKey")},
+        {MODEL("", "DataAccess: {}, SampleDataFormats: {}, TableFacets: [{FacetName: a}]"), "",
+         SILENT},
+    };
+    assert_rows(rows, array_len(rows));
+}
+
 static void what_is_past_a_limit_is_told(void **state)
 {
     (void)state;
@@ -280,6 +326,7 @@ int main(void)
         cmocka_unit_test(what_names_a_table_and_is_not_made_gets_a_note),
         cmocka_unit_test(the_same_holds_for_terraform),
         cmocka_unit_test(a_stream_event_makes_a_mapping),
+        cmocka_unit_test(a_stray_key_gets_a_note),
         cmocka_unit_test(what_is_past_a_limit_is_told),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

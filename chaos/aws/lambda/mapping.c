@@ -279,13 +279,16 @@ static json_t *create_mapping(struct aws_call *call)
     if (!fits_model(call, aws_check_word(call, call->body, "StartingPosition",
                                          "LATEST TRIM_HORIZON AT_TIMESTAMP")))
         return NULL;
+    const char *source = json_get_text_or(call->body, "EventSourceArn", "");
     if (!stream_arn_read(json_text(json_object_get(call->body, "EventSourceArn")),
                          call->region->scope.account, &stream, &region) ||
         region != call->region->process->id || !shape_is_name(stream.table))
-        return aws_refuse(call, NULL,
-                          "EventSourceArn must name a table's stream in %s. Tidemark has no "
-                          "other source, such as SQS or Kinesis, so let your test poll these.",
-                          call->region->name);
+        return aws_refuse(
+            call, NULL, "EventSourceArn must name a table's stream in %s, but it is '%s'.%s",
+            call->region->name, source,
+            plan_is_other_source(source) ? " Tidemark has no other source, such as SQS or Kinesis, "
+                                           "so let your test poll these."
+                                         : "");
     if (json_object_get(call->body, "StartingPosition") == NULL)
         return aws_refuse(call, NULL, "The member StartingPosition is required.");
     if (json_has_text(call->body, "StartingPosition", "AT_TIMESTAMP"))

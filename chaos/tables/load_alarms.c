@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* CloudWatch takes an alarm on any metric, and never says that the metric does not exist. Such an
  * alarm stays quiet through every fault, so the load says why. Programs publish their own
- * namespaces, so only AWS's are judged. */
+ * namespaces, and chaos/aws/alarms notes those of other services, so only DynamoDB's is judged. */
 
 #include "chaos/tables/load_internal.h"
 
@@ -9,7 +9,9 @@
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
+#include "region/monitor/monitor.h"
 #include "region/monitor/series.h"
+#include "region/op/op.h"
 
 #define OF_TABLES "AWS/DynamoDB"
 #define BIT(dimension) (1U << DIMENSION_##dimension)
@@ -86,6 +88,16 @@ const char *alarm_find_unasked_table(const struct table_load *load, uint16_t reg
     return NULL;
 }
 
+/* For the dimensions whose values are the same for all tables. */
+static bool is_possible(enum dimension dimension, struct bytes value)
+{
+    if (dimension == DIMENSION_SOURCE)
+        return bytes_is(value, "Customer") || bytes_is(value, "GlobalTable");
+    if (dimension == DIMENSION_DELEGATED)
+        return bytes_is(value, "StreamRecords");
+    return dimension != DIMENSION_OPERATION || monitor_measures(op_find(value));
+}
+
 /* Each check below is false if the metric gets no data, and then appends the reason. */
 
 static bool check_series(const json_t *metric, struct buf *why)
@@ -98,6 +110,9 @@ static bool check_series(const json_t *metric, struct buf *why)
         const char *name = json_get_text_or(given, "Name", "");
         if (!((wanted.needed | wanted.optional) >> dimension_find(bytes_text(name)) & 1))
             return text_fail(why, "it has no dimension %.64s", name);
+        const char *value = json_get_text_or(given, "Value", "");
+        if (!is_possible(dimension_find(bytes_text(name)), bytes_text(value)))
+            return text_fail(why, "its dimension %s is never '%.64s'", name, value);
     }
     for (enum dimension at = 0; at < DIMENSION_COUNT; at++)
         if ((wanted.needed >> at & 1) && find_dimension(metric, at) == NULL)
@@ -139,23 +154,14 @@ static bool check_table(const struct table_load *load, uint16_t region, const js
     return true;
 }
 
-static bool check_metric(const struct table_load *load, uint16_t region, const json_t *metric,
-                         struct buf *why)
-{
-    const char *space = json_get_text_or(metric, "Namespace", "");
-    if (strcmp(space, OF_TABLES) == 0)
-        return check_series(metric, why) && check_table(load, region, metric, why);
-    return strncmp(space, "AWS/", 4) != 0 ||
-           text_fail(why, "Tidemark does not publish the namespace %.64s", space);
-}
-
 void alarm_explain_silence(const struct table_load *load, uint16_t region, json_t *request,
                            struct buf *to)
 {
     json_t *metrics cleanup(json_release) = metrics_of(request);
     json_each(metric, metrics) {
         struct buf why cleanup(buf_deinit) = {0};
-        if (check_metric(load, region, metric, &why))
+        if (!json_has_text(metric, "Namespace", OF_TABLES) ||
+            (check_series(metric, &why) && check_table(load, region, metric, &why)))
             continue;
         buf_printf(to, "is made, but its metric %.255s gets no data: %s",
                    json_get_text_or(metric, "MetricName", ""), buf_text(&why));

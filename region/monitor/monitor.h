@@ -34,6 +34,8 @@ void monitor_set_minute(struct monitor *monitor, uint64_t minute);
 /* A client has its answer, whether the operation came to the core or not. */
 void monitor_answered(struct monitor *monitor, const struct op *op, uint64_t latency_ns,
                       op_find_table *find, void *context);
+/* Whether any series can have the operation as its dimension Operation. */
+bool monitor_measures(enum op_kind kind);
 /* So many changes were too large for the table's Kinesis stream. */
 void monitor_skipped(struct monitor *monitor, struct bytes table, uint64_t changes);
 

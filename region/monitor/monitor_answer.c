@@ -150,6 +150,11 @@ static bool is_of_items(enum op_kind kind)
            op_shape(kind) != OP_SHAPE_FIXED && op_shape(kind) != OP_SHAPE_STREAM;
 }
 
+bool monitor_measures(enum op_kind kind)
+{
+    return kind == OP_GET_RECORDS || is_of_items(kind);
+}
+
 void monitor_answered(struct monitor *monitor, const struct op *op, uint64_t latency_ns,
                       op_find_table *find, void *context)
 {

@@ -98,7 +98,9 @@ class Stacks(unittest.TestCase):
         done = subprocess.run([self.cluster.program, "tables", "load", path, *options, "--control",
                                self.cluster.control], text=True, capture_output=True, timeout=DEADLINE, check=False)
         self.assertEqual(done.returncode, 0, done.stderr)
-        return dict(line.split(": ", 3)[2:] for line in done.stderr.splitlines())
+        notes = dict(line.split(": ", 3)[2:] for line in done.stderr.splitlines())
+        self.assertEqual(len(notes), len(done.stderr.splitlines()), f"a resource has two notes:\n{done.stderr}")
+        return notes
 
     def test_1_a_standby_that_is_loaded_first_is_told_that_its_table_is_missing(self):
         for note in "Refusals: is made, but .* gets no data", "Mapping: left out":
@@ -126,14 +128,15 @@ class Stacks(unittest.TestCase):
         self.assertEqual(cluster.alarms(EUROPE)["standby"]["StateValue"], "ALARM")
 
     def test_3_a_resource_that_cannot_work_in_its_region_gets_the_cause(self):
-        def mapping(table):
+        def mapping(table=None, arn=None):
             return {"Type": "AWS::Lambda::EventSourceMapping", "Properties": {
                 "FunctionName": "notify", "StartingPosition": "LATEST",
-                "EventSourceArn": {"Fn::GetAtt": [table, "StreamArn"]}}}
+                "EventSourceArn": {"Fn::GetAtt": [table, "StreamArn"]} if table else arn}}
 
         self.load(STACK)
         lag, reads = "ReplicationLatency", "ConsumedReadCapacityUnits"
         elsewhere = f"{USA}, has no table far; for a stack beside each replica, give --parameters AWS::Region={EUROPE}"
+        abroad = f"arn:aws:dynamodb:{EUROPE}:000000000000:table/orders/stream/latest"
         rows = [
             (alarm(**metric(lag, TableName="orders", ReceivingRegion=EUROPE)), None),
             (alarm(**metric("SystemErrors", TableName="orders", Operation="PutItem")), None),
@@ -143,11 +146,18 @@ class Stacks(unittest.TestCase):
             (alarm(**metric(reads, TableName="orders", GlobalSecondaryIndexName="a")), "has no global index a"),
             (alarm(**metric(reads, TableName="orders"), Unit="Bytes"), "its Unit is Count"),
             (alarm(**metric("SystemErrors", TableName="orders")), "it needs the dimension Operation"),
+            (alarm(**metric("SystemErrors", TableName="orders", Operation="putItem")), "is never 'putItem'"),
+            (alarm(**metric("SystemErrors", TableName="orders", Operation="CreateTable")), "is never 'CreateTable'"),
+            (alarm(**metric("ConsumedWriteCapacityUnits", TableName="orders", Source="Customer")), None),
+            (alarm(**metric("ConsumedWriteCapacityUnits", TableName="orders", Source="Me")), "Source is never 'Me'"),
             (alarm(**metric("UserErrors", TableName="orders")), "it has no dimension TableName"),
             (alarm(**metric("PendingReplicationCount")), "gets no data: Tidemark does not publish it"),
             (alarm(**metric("Errors", "AWS/Lambda")), "AWS/Lambda"),
             (alarm(Metrics=[{"Id": "a", "MetricStat": {"Metric": metric(reads, TableName="cats"), "Period": 60,
                                                        "Stat": "Sum"}}]), "has no table cats"),
+            (mapping(arn=""), f"stream in {USA}, but it is ''."),
+            (mapping(arn=abroad), f"but it is '{abroad}'."),
+            (mapping(arn="arn:aws:sqs:::q"), "such as SQS"),
             (mapping("Far"), elsewhere),
             (mapping("Near"), f"left out: table Near has no stream in {USA}")]
         notes = self.load({"Resources": {

@@ -198,6 +198,17 @@ static uint64_t count_inherited(const struct replica_history *replicas,
     return most;
 }
 
+static void note_initial(struct replica_history *replicas, struct replica_table *table,
+                         const struct replica_copy *copy)
+{
+    if (table->initial_count == 0) {
+        table->initial = arena_array(&replicas->arena, struct vv, copy->log_count);
+        table->initial_count = copy->log_count;
+    }
+    for (uint32_t i = 0; i < copy->log_count && i < table->initial_count; i++)
+        vv_join(&table->initial[i], &copy->logs[i].known);
+}
+
 static void hear_table(struct replica_history *replicas,
                        const struct replica_history_answer *answer,
                        const struct status_table *shown, enum replica_history_state state)
@@ -225,6 +236,8 @@ static void hear_table(struct replica_history *replicas,
     uint64_t writes = replica_history_copy_writes(copy), items = shown->items;
     uint64_t direct_before = copy->direct_writes;
     read_copy(replicas, shown, copy);
+    if (!(replicas->heard >> answer->region & 1))
+        note_initial(replicas, table, copy);
     /* A table that was forced out for its key has no writes of its own until the key returns. */
     if (shown->forced_splits > 0 && !table->has_own_writes)
         table->has_own_writes =
@@ -285,7 +298,6 @@ void replica_history_hear(struct replica_history *replicas,
     replicas->answers++;
     replicas->began_with_tables |=
         !(replicas->heard >> answer->region & 1) && answer->status->tables.count > 0;
-    replicas->heard |= UINT64_C(1) << answer->region;
     /* Removed ones first: a replica may have been removed and added again since the last answer. */
     status_each(shown, answer->status->removed)
         hear_table(replicas, answer, shown, REPLICA_REMOVED);
@@ -303,6 +315,7 @@ void replica_history_hear(struct replica_history *replicas,
                                                               : REPLICA_MISSING,
                   answer);
     }
+    replicas->heard |= UINT64_C(1) << answer->region;
     replicas->asked_ns[answer->region] = answer->asked_ns;
 }
 

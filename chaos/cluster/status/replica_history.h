@@ -83,6 +83,9 @@ struct replica_table {
     uint64_t groups_ns[SCENARIO_REGIONS_MAX]; /* when a member last showed its consensus groups */
     uint64_t rebuilding;                      /* bits: one of these was not full */
     struct replica_copy *copies[SCENARIO_REGIONS_MAX]; /* the newest; NULL: never there */
+    /* By partition: the writes that the Regions had in their first answers. */
+    struct vv *initial;
+    uint32_t initial_count;
     struct replica_copy *on_disk; /* of replica_history_read_disk; NULL: the disk did not have it */
     uint64_t direct_ns;           /* when an answer last told of more direct writes; 0: none has */
     UT_hash_handle hh;
@@ -152,6 +155,10 @@ uint64_t replica_history_count_lost(const struct replica_history *replicas, uint
  * index and its listed items in later calls. */
 void replica_history_conclude(const struct replica_history *replicas, uint64_t living,
                               struct outcome *outcome);
+/* After replica_history_conclude: how many of the table's `initial` writes no survivor has. */
+uint64_t replica_history_count_initial_missing(const struct replica_history *replicas,
+                                               const struct outcome *outcome,
+                                               const struct outcome_table *table);
 /* Whether the table is counted, and this loss has just taken its only replica. */
 bool replica_history_was_alone(const struct replica_table *table, const struct outcome_loss *loss);
 /* Likewise if its other replicas were lost before. `loss` is one of outcome->disk_losses. */

@@ -7,6 +7,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/verdict/history/items.h"
 #include "conflict/base/check.h"
 
 /* How many writes of one log the vector covers. */
@@ -198,6 +199,69 @@ static uint64_t count_stranded(const struct replica_history *replicas,
             for (uint32_t j = 0;
                  copy->state == REPLICA_REMOVED && !copy->split && j < copy->log_count; j++)
                 count += stranded_in(table, copy, cluster->region[i].id, j);
+    return count;
+}
+
+/* ---- Writes that the Regions began with ---- */
+
+/* Whether a write of `table` survives in `other`. It does not in a replica that was forced out. */
+static bool carries_on(const struct outcome_table *other, const struct outcome_table *table)
+{
+    return other == table || (table->final.family != NULL && other->final.family != NULL &&
+                              strcmp(other->final.family, table->final.family) == 0 &&
+                              other->final.forced_splits == table->final.forced_splits);
+}
+
+/* How many writes of one log, up to `last`, the survivors lack. If all replicas were forced out,
+ * there is no survivor, and each replica should have the writes. */
+static uint64_t count_lacking(const struct replica_table *heard, const struct outcome *outcome,
+                              const struct outcome_table *table, uint32_t partition,
+                              struct version last)
+{
+    uint64_t least = UINT64_MAX, most = 0;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct final_state *final = &outcome->tables[i].final;
+        if (!carries_on(&outcome->tables[i], table))
+            continue;
+        if (final->lost)
+            numbers_lower(&least, last.seq - version_epoch_base(version_epoch(last.seq)));
+        else if (partition < final->log_count)
+            numbers_lower(&least,
+                          vv_count_lacking(&final->logs[partition].known, last.origin, last.seq));
+    }
+    if (least != UINT64_MAX)
+        return least;
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
+        const struct replica_copy *copy = heard->copies[i];
+        if (copy != NULL && copy->split && partition < copy->log_count)
+            numbers_raise(&most,
+                          vv_count_lacking(&copy->logs[partition].known, last.origin, last.seq));
+    }
+    return most;
+}
+
+static bool is_left_out(const struct outcome *outcome, uint16_t origin)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    for (uint8_t i = 0; i < cluster->region_count; i++)
+        if (cluster->region[i].id == origin)
+            return outcome->left_out_regions >> i & 1;
+    return outcome->left_out_regions != 0;
+}
+
+uint64_t replica_history_count_initial_missing(const struct replica_history *replicas,
+                                               const struct outcome *outcome,
+                                               const struct outcome_table *table)
+{
+    const struct replica_table *heard = replica_history_find(replicas, table->id);
+    uint64_t count = 0;
+    for (uint32_t i = 0; i < heard->initial_count && !heard->ever_strong; i++) {
+        const struct vv *had = &heard->initial[i];
+        for (uint32_t j = 0; j < had->count; j++)
+            if (!is_left_out(outcome, had->at[j].origin))
+                count += count_lacking(heard, outcome, table, i,
+                                       (struct version){0, had->at[j].origin, had->at[j].seq});
+    }
     return count;
 }
 

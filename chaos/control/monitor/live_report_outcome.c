@@ -183,6 +183,19 @@ static void choose_tables(const struct live_report_config *config, struct live_r
         outcome->direct_writes = 0;
 }
 
+/* The journal lacks the writes of an earlier start, so only the log numbers show that one is
+ * missing. A span that begins later does not ask about these writes. */
+static void find_earlier_missing(const struct replica_history *replicas, struct outcome *outcome)
+{
+    if (!outcome->resumed || outcome->recent)
+        return;
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        struct outcome_table *table = &outcome->tables[i];
+        table->earlier_missing = replica_history_count_initial_missing(replicas, outcome, table);
+        outcome->earlier_missing |= table->earlier_missing > 0;
+    }
+}
+
 void live_report_outcome(const struct live_report_config *config, uint64_t whole_ns,
                          uint64_t ended_ns, struct live_report_job *job)
 {
@@ -242,4 +255,5 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     replica_history_conclude(watch_history(config->watch), data & ~outcome->down_regions, outcome);
     set_losses(config, outcome->began_ns, outcome);
     choose_tables(config, job);
+    find_earlier_missing(watch_history(config->watch), outcome);
 }

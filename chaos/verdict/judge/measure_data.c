@@ -333,7 +333,8 @@ static double doubt_of_writes(const struct outcome *outcome, enum scenario_metri
         return outcome->homes.counts.partial != 0 ? INFINITY : 0;
     if (outcome->versions != NULL && outcome->tally.has_gap)
         return updates || writes || sizes ? INFINITY : 0;
-    if ((writes || sizes) && outcome_has_event(outcome, OUTCOME_UNREADABLE))
+    if ((writes || sizes) &&
+        (outcome->earlier_missing || outcome_has_event(outcome, OUTCOME_UNREADABLE)))
         return INFINITY;
     if (updates && figure(outcome, "rpo", "unjudged_lww", &doubt))
         return doubt;

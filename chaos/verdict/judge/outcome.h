@@ -131,6 +131,7 @@ struct outcome_table {
     uint64_t stranded_count; /* writes of removed replicas that no remaining replica's log has */
     bool had_items;          /* at some time; it is not saved */
     struct final_state final;
+    uint64_t earlier_missing; /* writes of an earlier start that no survivor has; it is not saved */
 };
 
 /* A program may wait for a table that workload.tables leaves out. So its failover time is measured
@@ -255,6 +256,7 @@ struct outcome {
     bool stalled;              /* or it may have them, and cannot store them */
     const char *journal_lack;  /* why the journal lacks rows although it shows no gap; or NULL */
     bool resumed;              /* it was started on the data of an earlier start */
+    bool earlier_missing;      /* some table lacks writes of that start */
     uint64_t paused_regions;   /* bits: of down_regions */
     uint64_t left_out_regions; /* bits: the writes that were made in them are not judged */
     struct item_reading *readings;

@@ -151,7 +151,7 @@ NOTE(ITEMS_NOW, FIGURE, "Lost", "{-count}Of these items,< {gone} [is|are] gone,>
 NOTE(STRANDED_ITEMS, FIGURE, "Stranded", ITEMS)
 NOTE(HELD_BY, FIGURE, "Stranded",
      "only in< one or more of{-some}> {holders}< or a witness{-or_witness}>")
-NOTE(IN_FORCED_OUT, FIGURE, "Lost", "A replica that was forced out may have some of them.")
+NOTE(IN_FORCED_OUT, FIGURE, "Lost", "A forced-out replica may still have the missing items.")
 NOTE(OVERWRITTEN_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a write that had not seen it")
 NOTE(LATE_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a request that its client had given up")
 NOTE(PENDING_ITEMS, FIGURE, "Pending", ITEMS ", once the Regions have exchanged their writes")
@@ -243,6 +243,9 @@ DOUBT(HISTORY_FORGOTTEN,
       "Choose a shorter --since, or run `tidemark reset` before the next test.")
 DOUBT(KEY_LOST, "The list may be incomplete: {why}.",
       "Enable the key again before the end, if you can.")
+DOUBT(EARLIER_WRITES_MISSING,
+      "Table {table} lacks {count} write[|s] from before this `tidemark up`.",
+      "Bring all replicas back, or count these writes as lost. --since leaves them out.")
 DOUBT(NO_QUORUM, "A Region without a quorum may hold the doubtful writes.", "Start its zones.")
 DOUBT(ON_THEIR_WAY, "Writes of a lost replica are still on their way.", "Ask again shortly.")
 DOUBT(WRITES_IN_DOUBT, "The Regions cannot tell whether the doubtful writes are missing.",

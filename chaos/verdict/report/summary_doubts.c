@@ -60,6 +60,18 @@ static json_t *explain_no_write(struct summary *summary)
                     !outcome->ongoing && judge_saw_no_write(outcome));
 }
 
+static json_t *explain_earlier(struct summary *summary)
+{
+    json_t *note = NULL;
+    for (uint32_t i = 0; i < summary->outcome->table_count; i++) {
+        const struct outcome_table *table = &summary->outcome->tables[i];
+        if (table->earlier_missing > 0)
+            note =
+                note_add(summary, NOTE_EARLIER_WRITES_MISSING, table->name, table->earlier_missing);
+    }
+    return note;
+}
+
 json_t *summary_explain_losses(struct summary *summary, enum scenario_metric metric)
 {
     const struct outcome *outcome = summary->outcome;
@@ -71,6 +83,8 @@ json_t *summary_explain_losses(struct summary *summary, enum scenario_metric met
         return note_add(summary, NOTE_HISTORY_FORGOTTEN);
     if (gap == JUDGE_GAP_UNREADABLE)
         return summary_events(summary, OUTCOME_UNREADABLE, NOTE_KEY_LOST);
+    if (gap == JUDGE_GAP_EARLIER)
+        return explain_earlier(summary);
     if (gap == JUDGE_GAP_DOUBTFUL)
         return note_add(summary, outcome->stalled    ? NOTE_NO_QUORUM
                                  : outcome->arriving ? NOTE_ON_THEIR_WAY

@@ -149,6 +149,56 @@ class Accounts(ServiceTest):
         self.assert_converges({"first", "forwarded", "failed over"}, (EUROPE, JAPAN))
 
 
+class SecondStart(unittest.TestCase):
+    """The journal lacks the writes of the first start. A denial holds two of them in Europe."""
+
+    def setUp(self):
+        pair, data = (USA, EUROPE), self.enterContext(tempfile.TemporaryDirectory())
+        with Cluster(pair, data=data, options=(*OPTIONS, "--tables", SOURCE, "--tables", REPLICA)) as self.cluster:
+            self.cluster.wait_members("orders", pair)
+            self.allow(WRITE, SETTINGS)
+            for key in "ab":
+                self.cluster.client(EUROPE).put("orders", pk=key)
+        self.cluster = self.enterContext(Cluster(pair, data=data, options=OPTIONS))
+        self.cluster.client(USA, through_door=True).put("orders", pk="new")
+
+    def allow(self, *actions):
+        self.cluster.client(EUROPE).call("PutResourcePolicy", ResourceArn=arn(EUROPE), Policy=policy(EUROPE, actions))
+
+    def force_out(self):
+        self.cluster.command("clock", "offset", EUROPE, "21h")
+        for region in USA, EUROPE:
+            self.cluster.wait_members("orders", (region,))
+
+    def report(self, status):
+        return self.cluster.command("report", "--missing", "0", "--rpo", "0", "--json", status=status)
+
+    def assert_unknown(self):
+        report = self.report(3)
+        notes.one(report, "earlier_writes_missing", count=2, table="orders")
+        notes.none(report, "limit_kept")
+        notes.check_explained(report)
+
+    def test_the_replica_is_forced_out(self):
+        self.report(0)
+        self.force_out()
+        self.assert_unknown()
+
+    def test_the_replica_is_wiped(self):
+        self.cluster.command("region", "wipe", EUROPE)
+        self.assert_unknown()
+
+    def test_the_writes_arrive_after_an_outage(self):
+        self.cluster.command("region", "kill", EUROPE)
+        self.assert_unknown()
+        self.cluster.command("region", "restart", EUROPE)
+        self.allow(READ, WRITE, SETTINGS)
+        self.cluster.wait_converged("orders")
+        self.allow(WRITE, SETTINGS)
+        self.force_out()
+        self.report(0)
+
+
 class Files(unittest.TestCase):
     def setUp(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory()))

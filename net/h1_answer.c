@@ -63,7 +63,7 @@ static void append_answer(struct exchange *exchange, struct buf *to, int status,
                                     .date = host->pool->date,
                                     .connection = connection};
     bool has_body = !exchange->is_head && status != 204 && status != 304;
-    http_append_answer_head(to, &head, has_body ? body.len : 0);
+    http_append_answer_head(to, &head, has_body && body.len < STAND_IN_BYTES_MIN ? body.len : 0);
     if (has_body)
         stand_in_append(host->pool->loop, to, body);
 }

@@ -155,6 +155,14 @@ static void let_go(uv_handle_t *handle, void *context)
         uv_unref(handle);
 }
 
+static void free_large_spares(struct loop *loop)
+{
+    for (size_t i = 0; i < array_len(loop->large_spares); i++) {
+        stand_in_free(loop, loop->large_spares[i].at, loop->large_spares[i].cap);
+        loop->large_spares[i] = (struct buf){0};
+    }
+}
+
 void loop_deinit(struct loop *loop)
 {
     loop->round = loop->urgent = NULL;
@@ -173,6 +181,7 @@ void loop_deinit(struct loop *loop)
     check(uv_loop_close(&loop->uv) == 0);
     for (uint32_t i = 0; i < loop->spare_count; i++)
         buf_deinit(&loop->spares[i]);
+    free_large_spares(loop);
     free(loop->scratch);
 }
 
@@ -252,7 +261,7 @@ void loop_give_buf(struct loop *loop, struct buf *buf)
 
 static void trim_heap(uv_timer_t *timer)
 {
-    (void)timer;
+    free_large_spares(container_of(timer, struct loop, trim));
     malloc_trim(0);
 }
 
@@ -323,6 +332,45 @@ void stand_in_stop(struct stand_in *stand_in)
     free(stand_in);
 }
 
+enum { LARGE_BYTES_MIN = 2 << 20, COPY_PIECE_BYTES = 128 << 10 };
+
+static bool is_large(const struct loop *loop, size_t bytes)
+{
+    return bytes >= LARGE_BYTES_MIN && loop && loop->urgent;
+}
+
+/* A spare has at most twice the need, as a buffer that has grown does. */
+void stand_in_reserve(struct loop *loop, struct buf *to, size_t len)
+{
+    for (size_t i = 0; is_large(loop, len) && i < array_len(loop->large_spares); i++) {
+        struct buf *spare = &loop->large_spares[i];
+        if (is_large(loop, to->cap) || spare->cap < to->len + len || spare->cap > 2 * len)
+            continue;
+        buf_append_bytes(spare, buf_view(to));
+        buf_deinit(to);
+        *to = *spare;
+        *spare = (struct buf){0};
+    }
+    if (len > 0)
+        buf_reserve(to, len);
+}
+
+void stand_in_append(struct loop *loop, struct buf *to, struct bytes from)
+{
+    if (from.len >= STAND_IN_BYTES_MIN && loop && loop->urgent) {
+        uint8_t *scratch = loop->scratch; /* the caller may still read it */
+        loop->scratch = xmalloc(LOOP_SCRATCH_BYTES);
+        stand_in_reserve(loop, to, from.len);
+        for (struct bytes piece; bytes_take(&from, COPY_PIECE_BYTES, &piece);) {
+            buf_append_bytes(to, piece);
+            loop_serve_urgent(loop);
+        }
+        free(loop->scratch);
+        loop->scratch = scratch;
+    }
+    buf_append_bytes(to, from);
+}
+
 static void *free_memory(void *memory)
 {
     free(memory);
@@ -331,8 +379,25 @@ static void *free_memory(void *memory)
 
 void stand_in_free(const struct loop *loop, void *memory, size_t bytes)
 {
-    if (bytes >= 4 * (size_t)STAND_IN_BYTES_MIN && loop && loop->urgent)
+    if (is_large(loop, bytes))
         check(pthread_detach(thread_start(free_memory, memory)) == 0);
     else
         free(memory);
+}
+
+void stand_in_deinit(struct loop *loop, struct buf *buf)
+{
+    struct buf unused = *buf;
+    if (is_large(loop, buf->cap) && buf->cap <= STAND_IN_SPARE_BYTES_MAX) {
+        struct buf *spares = loop->large_spares;
+        unused = spares[0];
+        if (unused.cap > 0) {
+            unused = spares[1];
+            spares[1] = spares[0];
+        }
+        spares[0] = (struct buf){.at = buf->at, .cap = buf->cap};
+        uv_timer_start(&loop->trim, trim_heap, LOOP_TRIM_MS, 0);
+    }
+    stand_in_free(loop, unused.at, unused.cap);
+    *buf = (struct buf){0};
 }

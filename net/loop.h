@@ -55,7 +55,8 @@ struct loop {
     uint8_t *scratch;    /* LOOP_SCRATCH_BYTES to read into; valid within one read callback */
     struct buf spares[LOOP_SPARES_MAX]; /* memory of output buffers that are empty now */
     uint32_t spare_count;
-    uint32_t lookups; /* of names, under way in libuv's threads (lookup.h) */
+    struct buf large_spares[2]; /* see stand_in_deinit; an answer is copied twice */
+    uint32_t lookups;           /* of names, under way in libuv's threads (lookup.h) */
 };
 
 void loop_init(struct loop *loop);

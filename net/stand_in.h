@@ -15,7 +15,7 @@
 struct loop;
 struct stand_in;
 
-enum { STAND_IN_BYTES_MIN = 512 * 1024 };
+enum { STAND_IN_BYTES_MIN = 512 << 10, STAND_IN_SPARE_BYTES_MAX = 16 << 20 };
 
 struct stand_in *stand_in_start(struct loop *loop);
 void stand_in_stop(struct stand_in *stand_in);
@@ -38,21 +38,15 @@ static inline void stand_in_end(struct stand_in **stand_in)
     __attribute__((unused)) struct stand_in *stand_in cleanup(stand_in_end) =                      \
         stand_in_begin(loop, bytes)
 
-static inline void stand_in_append(struct loop *loop, struct buf *to, struct bytes from)
-{
-    struct stand_in *stand_in = stand_in_begin(loop, from.len);
-    buf_append_bytes(to, from);
-    stand_in_end(&stand_in);
-}
+/* ---- Buffers of megabytes. These functions touch the loop, which may be NULL. ---- */
 
-/* Giving megabytes back to the kernel takes milliseconds too. A thread does that, and nobody waits.
- */
+/* As buf_reserve, but it takes a spare that fits. Fresh pages cost more than the copy into them. */
+void stand_in_reserve(struct loop *loop, struct buf *to, size_t len);
+/* A copy can stop in between, so the loop's own thread serves the hook. */
+void stand_in_append(struct loop *loop, struct buf *to, struct bytes from);
+/* Giving megabytes back to the kernel takes milliseconds. A thread does that, and nobody waits. */
 void stand_in_free(const struct loop *loop, void *memory, size_t bytes);
-
-static inline void stand_in_deinit(const struct loop *loop, struct buf *buf)
-{
-    stand_in_free(loop, buf->at, buf->cap);
-    *buf = (struct buf){0};
-}
+/* The same, but the last two large buffers stay as spares, until none has come for LOOP_TRIM_MS. */
+void stand_in_deinit(struct loop *loop, struct buf *buf);
 
 #endif

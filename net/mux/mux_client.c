@@ -146,7 +146,7 @@ static bool take_frame(struct mux_client *mux, const uint8_t *at)
     if (!request || request->sent_len < request->len)
         return false;
     if (request->done && (frame.prefix.rest > 0 || request->body.len > 0)) {
-        buf_reserve(&request->body, frame.body.len + frame.prefix.rest);
+        stand_in_reserve(mux->socket.loop, &request->body, frame.body.len + frame.prefix.rest);
         buf_append_bytes(&request->body, frame.body);
         frame.body = buf_view(&request->body);
     }

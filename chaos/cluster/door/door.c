@@ -470,6 +470,7 @@ void door_close(struct door *door)
     loop_task_cancel(&door->shares);
     if (door->recorder.writer != NULL)
         journal_writer_close(door->recorder.writer);
+    meanings_deinit(&door->recorder.meanings);
     free(door->blocks);
     free(door->headers);
     free(door);

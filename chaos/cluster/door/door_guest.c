@@ -12,7 +12,7 @@ void door_expect_guests(struct door *door)
 
 uint64_t door_guest_number(struct door *door)
 {
-    door->recorder.by_meaning = true;
+    door->recorder.meanings.in_use = true;
     return server_number_connection(door->server);
 }
 

@@ -20,8 +20,7 @@ struct door_guest {
     struct bytes tail; /* during client.done: the Region's, with all items that were named */
 };
 
-/* A write must have one digest whether it comes from a guest or from an SDK. That digest is costly,
- * so it begins only with the first guest, or with a failed write that a guest might repeat. */
+/* A write must have one digest whether it comes from a guest or from an SDK: see meaning.h. */
 void door_expect_guests(struct door *door);
 /* For client.connection. */
 uint64_t door_guest_number(struct door *door);

@@ -2,7 +2,6 @@
 #include "chaos/cluster/door/door_record.h"
 
 #include "chaos/verdict/journal/body.h"
-#include "chaos/verdict/journal/meaning.h"
 #include "chaos/verdict/journal/outline.h"
 #include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
@@ -143,37 +142,48 @@ static void end_row(struct journal_row *row, const struct http_request *request,
         row->outcome = head->outcome == OP_OUTCOME_NOT_DONE ? JOURNAL_NOT_DONE : JOURNAL_UNKNOWN;
 }
 
+/* Counting a failure reads the request. The journal then gets the same outline. */
 static void count_row(struct door_recorder *recorder, struct door_record *record,
                       const struct http_request *request, struct bytes answer, struct bytes tail)
 {
-    stand_in_for_scope(recorder->loop, record->to_count && tail.len == 0 ? request->body.len : 0);
-    if (record->to_count)
-        door_count(&recorder->counter, &(struct door_seen){&record->row, record->region_index,
-                                                           request->body, answer, tail});
+    if (!record->to_count)
+        return;
+    struct bytes body = request->body;
+    stand_in_for_scope(recorder->loop, tail.len == 0 ? body.len : 0);
+    if (tail.len == 0 && record->row.status != 200 && quality_is_about_items(record->row.kind)) {
+        body = outline_make(journal_row_called(&record->row), body, &record->outline);
+        record->outline.len = body.len > 0 ? record->outline.len : 0;
+    }
+    door_count(&recorder->counter,
+               &(struct door_seen){&record->row, record->region_index, body, answer, tail});
     record->to_count = false;
 }
 
-static void note_failure(struct door_recorder *recorder, const struct journal_row *row)
+static bool writes_items(const struct journal_row *row)
+{
+    return quality_is_about_items(row->kind) && op_writes(row->kind);
+}
+
+static void note_failure(struct door_recorder *recorder, struct journal_row *row, struct bytes body)
 {
     bool failed = row->left_ns != 0 || row->status == 0 || row->status >= 500;
-    if (recorder->expects_guests && failed && row->kind != OP_KIND_COUNT && op_writes(row->kind))
-        recorder->by_meaning = true;
+    if (!recorder->expects_guests || !failed || !writes_items(row) || body.len == 0)
+        return;
+    body_note_digest(row, body);
+    meanings_note_failure(&recorder->meanings, body, row->digest);
 }
 
 void door_record_count_early(struct door_recorder *recorder, struct door_record *record,
                              const struct exchange *exchange)
 {
     const struct tail_head head = {.kind = OP_KIND_COUNT, .outcome = OP_OUTCOME_UNKNOWN};
-    end_row(&record->row, exchange_request(exchange), &head);
-    note_failure(recorder, &record->row);
-    struct http_request request = *exchange_request(exchange);
-    if (record->to_count) {
-        stand_in_for_scope(recorder->loop, request.body.len);
-        request.body =
-            outline_make(journal_row_called(&record->row), request.body, &record->outline);
-        record->outline.len = request.body.len > 0 ? record->outline.len : 0;
+    const struct http_request *request = exchange_request(exchange);
+    end_row(&record->row, request, &head);
+    count_row(recorder, record, request, BYTES_NONE, BYTES_NONE);
+    if (record->kept && recorder->expects_guests) {
+        stand_in_for_scope(recorder->loop, request->body.len);
+        note_failure(recorder, &record->row, request->body);
     }
-    count_row(recorder, record, &request, BYTES_NONE, BYTES_NONE);
 }
 
 /* `room` is for the outline, or has it already; NULL: the row gets none. */
@@ -192,13 +202,13 @@ static void keep_body(struct journal_row *row, const struct http_request *reques
 static void note_digest(const struct door_recorder *recorder, struct journal_row *row,
                         const struct http_request *request)
 {
-    bool writes = quality_is_about_items(row->kind) && op_writes(row->kind);
+    bool writes = writes_items(row);
     bool reads_many = quality_is_page(row->kind) || row->kind == OP_BATCH_GET_ITEM;
     if ((!writes && !reads_many) || request->body.len == 0)
         return;
     body_note_digest(row, request->body);
-    uint32_t meaning = writes && recorder->by_meaning ? meaning_digest(request->body) : 0;
-    row->digest = meaning != 0 ? meaning : row->digest;
+    if (writes)
+        row->digest = meanings_choose_digest(&recorder->meanings, request->body, row->digest);
 }
 
 struct journal_row door_record_so_far(const struct door_recorder *recorder,
@@ -228,7 +238,7 @@ static void write_row(struct door_recorder *recorder, struct journal_row *row,
     struct stand_in *stand_in = stand_in_begin(recorder->loop, request->body.len);
     if (keeps_body)
         keep_body(row, request, outlines ? outline : NULL);
-    note_failure(recorder, row);
+    note_failure(recorder, row, request->body);
     note_digest(recorder, row, request);
     stand_in_end(&stand_in);
     if (planted(PLANT_ROW_DROPPED) && recorder->requests % 32 == 0)

@@ -8,6 +8,7 @@
  * The table loader's rows are marked, and are not counted. */
 
 #include "chaos/cluster/traffic.h"
+#include "chaos/verdict/journal/meaning.h"
 #include "chaos/verdict/journal/row.h"
 #include "chaos/verdict/journal/writer.h"
 #include "net/client.h"
@@ -37,7 +38,7 @@ struct door_recorder {
     struct door_counter counter;
     const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
     bool expects_guests;     /* see door_guest.h */
-    bool by_meaning;         /* digests are those of meaning.h, which cost more */
+    struct meanings meanings;
 };
 
 struct door_record {

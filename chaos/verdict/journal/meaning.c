@@ -6,6 +6,8 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include <uthash.h>
+
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/region_json.h"
 #include "conflict/base/alloc.h"
@@ -118,9 +120,54 @@ static uint64_t hash_part(json_t *part)
     return sum;
 }
 
-uint32_t meaning_digest(struct bytes body)
+/* 0: the body has no meaning. */
+static uint64_t hash_body(struct bytes body)
 {
     json_t *request cleanup(json_release) =
         json_is_within_bounds(body) ? region_json_parse(body) : NULL;
-    return json_is_object(request) ? (uint32_t)hash_part(request) | 1 : 0;
+    return json_is_object(request) ? hash_part(request) | 1 : 0;
+}
+
+/* ---- Digests ---- */
+
+struct failed_write {
+    uint64_t meaning;
+    uint32_t digest;
+    UT_hash_handle hh;
+};
+
+static struct failed_write *find_failed(const struct meanings *meanings, uint64_t meaning)
+{
+    struct failed_write *failed;
+    HASH_FIND(hh, meanings->failed, &meaning, sizeof(meaning), failed);
+    return failed;
+}
+
+void meanings_note_failure(struct meanings *meanings, struct bytes body, uint32_t digest)
+{
+    uint64_t meaning = meanings->in_use ? 0 : hash_body(body);
+    if (meaning == 0)
+        return;
+    struct failed_write *failed = find_failed(meanings, meaning);
+    if (failed == NULL && HASH_COUNT(meanings->failed) < MEANINGS_FAILED_MAX) {
+        failed = arena_alloc(&meanings->arena, sizeof(*failed));
+        *failed = (struct failed_write){.meaning = meaning, .digest = digest};
+        HASH_ADD(hh, meanings->failed, meaning, sizeof(meaning), failed);
+    }
+    meanings->in_use = failed == NULL || failed->digest != digest;
+}
+
+uint32_t meanings_choose_digest(const struct meanings *meanings, struct bytes body, uint32_t digest)
+{
+    uint64_t meaning = meanings->in_use ? hash_body(body) : 0;
+    if (meaning == 0)
+        return digest;
+    const struct failed_write *failed = find_failed(meanings, meaning);
+    return failed != NULL ? failed->digest : (uint32_t)meaning;
+}
+
+void meanings_deinit(struct meanings *meanings)
+{
+    HASH_CLEAR(hh, meanings->failed);
+    arena_deinit(&meanings->arena);
 }

@@ -230,23 +230,24 @@ class Outages(DaxTest):
 
 
 class Digests(unittest.TestCase):
-    def test_they_ignore_the_spelling_only_after_a_client_of_dax_or_a_failure(self):
-        def delete_twice():
-            for members in {"TableName": "orders", "Key": item(pk="a")}, {"Key": item(pk="a"), "TableName": "orders"}:
-                cluster.client(USA, through_door=True).raw("DeleteItem", members)
+    def test_they_ignore_the_spelling_only_once_dax_has_a_client(self):
+        def digest(key, order):
+            members = [("TableName", "orders"), ("Key", item(pk=key))][::order]
+            cluster.client(USA, through_door=True).raw("DeleteItem", dict(members))
             rows = subprocess.check_output([TIDEMARK, "journal", "--json", "--control", cluster.control]).splitlines()
-            return len({json.loads(row)["digest"] for row in [row for row in rows if b"DeleteItem" in row][-2:]})
+            return json.loads([row for row in rows if b"DeleteItem" in row][-1])["digest"]
 
-        for cause in "client", "failure":
-            with Cluster([USA], options=OPTIONS[:2]) as cluster:
-                cluster.client(USA).create("orders")
-                self.assertEqual(delete_twice(), 2)
-                if cause == "client":
-                    with connect(clusters(cluster)[USA, "tidemark"]["url"]) as connection:
-                        ask(connection, get_item("orders", "a"))
-                else:
-                    cluster.command("api", "fail", USA)
-                self.assertEqual(delete_twice(), 1)
+        with Cluster([USA], options=OPTIONS[:2]) as cluster:
+            cluster.client(USA).create("orders")
+            cluster.command("api", "fail", USA)
+            failed = digest("failed", 1)
+            cluster.command("heal")
+            self.assertEqual(digest("failed", 1), failed)
+            self.assertNotEqual(digest("a", 1), digest("a", -1))
+            with connect(clusters(cluster)[USA, "tidemark"]["url"]) as connection:
+                ask(connection, get_item("orders", "a"))
+            self.assertEqual(digest("a", 1), digest("a", -1))
+            self.assertEqual(digest("failed", -1), failed)
 
 
 if __name__ == "__main__":

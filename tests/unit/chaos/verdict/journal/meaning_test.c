@@ -41,6 +41,8 @@ static const struct {
     {11, "{'TransactItems':[{'Update':" UPDATE("ADD a :y") "}]}"},
 };
 
+static const struct meanings in_use = {.in_use = true};
+
 /* A seed other than 0 replaces one character. */
 static uint32_t digest_of(const char *form, uint64_t seed)
 {
@@ -52,7 +54,7 @@ static uint32_t digest_of(const char *form, uint64_t seed)
     uint64_t draw = XXH3_64bits(&seed, sizeof(seed));
     if (seed != 0)
         body[(draw >> 8) % len] = marks[draw % strlen(marks)];
-    uint32_t digest = meaning_digest(bytes_make(body, len));
+    uint32_t digest = meanings_choose_digest(&in_use, bytes_make(body, len), 0);
     free(body);
     return digest;
 }
@@ -82,7 +84,35 @@ static void a_body_of_too_many_values_has_no_meaning(void **state)
     for (int i = 0; i < JSON_WEIGHT_MAX / 4; i++)
         buf_append_text(&body, ",[]");
     buf_append_text(&body, "]}");
-    assert_int_equal(meaning_digest(buf_view(&body)), 0);
+    assert_int_equal(meanings_choose_digest(&in_use, buf_view(&body), 8), 8);
+}
+
+static void a_repeat_in_another_spelling_gets_the_failed_digest(void **state)
+{
+    (void)state;
+    struct meanings meanings cleanup(meanings_deinit) = {0};
+    const struct bytes body = bytes_literal("{\"a\":\"b\"}"),
+                       respelled = bytes_literal("{ \"a\": \"b\" }");
+    meanings_note_failure(&meanings, body, 2);
+    meanings_note_failure(&meanings, body, 2);
+    assert_int_equal(meanings_choose_digest(&meanings, respelled, 4), 4);
+    meanings_note_failure(&meanings, respelled, 4);
+    assert_int_equal(meanings_choose_digest(&meanings, respelled, 4), 2);
+}
+
+static void beyond_the_limit_of_failures_every_write_is_parsed(void **state)
+{
+    (void)state;
+    struct meanings meanings cleanup(meanings_deinit) = {0};
+    struct buf body cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i <= MEANINGS_FAILED_MAX; i++) {
+        assert_false(meanings.in_use);
+        buf_reset(&body);
+        buf_printf(&body, "{\"a\":\"%u\"}", i);
+        meanings_note_failure(&meanings, buf_view(&body), i + 2);
+    }
+    assert_true(meanings.in_use);
+    assert_int_equal(meanings_choose_digest(&meanings, bytes_literal("{\"a\": \"0\"}"), 1), 2);
 }
 
 int main(void)
@@ -91,6 +121,8 @@ int main(void)
         cmocka_unit_test(only_equal_writes_share_a_digest),
         cmocka_unit_test(a_body_of_too_many_values_has_no_meaning),
         cmocka_unit_test(a_damaged_body_is_no_other_write),
+        cmocka_unit_test(a_repeat_in_another_spelling_gets_the_failed_digest),
+        cmocka_unit_test(beyond_the_limit_of_failures_every_write_is_parsed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

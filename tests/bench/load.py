@@ -18,6 +18,7 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(os.path.dirname(HERE), "live"))
 from lib.cluster import (REGIONS, ROOT, USA, Client, Cluster, authorization, children_of, free_ports,  # noqa: E402
                          item, wait_until)
+from lib.processes import peak_kib  # noqa: E402
 
 WORK = os.path.join(ROOT, "build", "bench")
 KEYS, CONNECTIONS = 10_000, 32
@@ -113,8 +114,7 @@ def processor_seconds(pid: int) -> float:
 
 def peak_mib(cluster: Cluster) -> float:
     """Of `tidemark up`."""
-    with open(f"/proc/{cluster.process.pid}/status", encoding="ascii") as status:
-        return int(re.findall(r"VmHWM:\s+(\d+)", status.read())[0]) / 1024
+    return peak_kib(cluster.process.pid) / 1024
 
 
 class DiskCluster(Cluster):

@@ -6,13 +6,13 @@
  * the same reason a row begins when its frame has come, and no answer waits for DAX's rereading. */
 
 #include "chaos/aws/dax/signature.h"
-#include "chaos/base/text/region_json.h"
 #include "chaos/cluster/door/door_guest.h"
 #include "chaos/cluster/status/status.h"
 #include "net/stand_in.h"
 #include "net/tcp.h"
 #include "net/tls/tls.h"
 #include "region/api/harness/door_word.h"
+#include "region/api/shape/large_json.h"
 
 enum { SMALL_BYTES = 64 * 1024 }; /* an idle connection keeps no more memory than this */
 enum { HUNG_NS = 1000000000 }; /* a question of DAX's own that takes so long has stalled its call */
@@ -130,7 +130,7 @@ static bool exists_elsewhere(const struct aws_region *region, struct bytes name)
 static bool is_mistake(const struct connection *connection, struct bytes body)
 {
     const struct dax_request *request = &connection->call.request;
-    json_t *error cleanup(json_release) = region_json_parse(body);
+    json_t *error cleanup(json_release) = large_json_read_answer(body);
     const char *type = json_get_text_or(error, "__type", "");
     if (strstr(type, "#ResourceNotFound") != NULL)
         return !exists_elsewhere(connection->node->cluster->region,

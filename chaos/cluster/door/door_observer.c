@@ -1,22 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/cluster/door/door_observer.h"
 
-#include "chaos/base/text/region_json.h"
 #include "chaos/cluster/door/door_internal.h"
 #include "chaos/verdict/journal/quality.h"
 #include "conflict/base/alloc.h"
 #include "net/http.h"
+#include "net/stand_in.h"
+#include "region/api/shape/large_json.h"
 
 enum { INFLATED_BYTES_MAX = 32 * 1024 * 1024 }; /* an error may come with whole items */
 
 json_t *door_answered_json(const struct door_answered *call)
 {
     struct buf plain cleanup(buf_deinit) = {0};
-    if (http_answer_header(call->answer, "content-encoding").len == 0)
-        return region_json_parse(call->body);
-    return http_inflate(call->body, INFLATED_BYTES_MAX, &plain) == HTTP_INFLATED
-               ? region_json_parse(buf_view(&plain))
-               : NULL;
+    bool compressed = http_answer_header(call->answer, "content-encoding").len > 0;
+    stand_in_for_scope(call->region->cluster->loop,
+                       compressed ? INFLATED_BYTES_MAX : call->body.len);
+    if (compressed && http_inflate(call->body, INFLATED_BYTES_MAX, &plain) != HTTP_INFLATED)
+        return NULL;
+    return large_json_read_answer(compressed ? buf_view(&plain) : call->body);
 }
 
 void door_observe(struct door *door, door_observer *observer, bool data)

@@ -3,6 +3,7 @@
 
 import os
 import random
+import re
 import socket
 import time
 
@@ -24,6 +25,11 @@ def is_running(pid: int) -> bool:
             return stat.read().rpartition(")")[2].split()[0] != "Z"
     except OSError:
         return False
+
+
+def peak_kib(pid: int) -> int:
+    with open(f"/proc/{pid}/status") as status:
+        return int(re.findall(r"VmHWM:\s+(\d+)", status.read())[0])
 
 
 def free_ports(count: int) -> int:

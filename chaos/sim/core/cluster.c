@@ -7,6 +7,7 @@
 
 #include "chaos/sim/core/cluster_internal.h"
 
+#include "chaos/sim/core/derived.h"
 #include "chaos/sim/core/readers.h"
 #include "chaos/sim/core/zone_load.h"
 #include "conflict/base/alloc.h"
@@ -166,6 +167,7 @@ void sim_cluster_deinit(struct sim_cluster *cluster)
         free(node->calls);
     }
     readers_free(cluster->readers);
+    derived_cache_free(cluster->descriptions);
     zone_load_free(cluster->zones);
     sim_deinit(&cluster->sim);
 }

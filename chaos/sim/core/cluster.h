@@ -100,8 +100,9 @@ struct sim_cluster {
     struct sim sim;
     struct sim_conditions conditions;
     struct sim_turns turns;
-    struct sim_readers *readers; /* readers.h; NULL: the run has none */
-    struct zone_load *zones;     /* zone_load.h; likewise */
+    struct sim_readers *readers;        /* readers.h; NULL: the run has none */
+    struct derived_cache *descriptions; /* derived.h; NULL until it is used */
+    struct zone_load *zones;            /* zone_load.h; likewise */
     struct region_config config; /* for every node; region, peers and seed are set per node */
     uint32_t node_count;
     bool newcomer_unknown; /* no other core knows of the last node yet */

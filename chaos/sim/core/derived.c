@@ -8,6 +8,7 @@
 #include "chaos/sim/core/cluster.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/record.h"
 #include "region/table/description_wire.h"
 
@@ -36,6 +37,43 @@ struct store_rows derived_table_rows(struct derived_batch *batch, enum keyspace_
                                      uint32_t table)
 {
     return sim_store_rows_copy(&batch->memory, sim_store_table_rows(batch->store, tag, table));
+}
+
+struct derived_cache {
+    struct cached_description {
+        struct buf row;
+        struct description decoded;
+    } at[64]; /* by the row's hash */
+};
+
+bool derived_description(struct derived_batch *batch, struct bytes row, struct description *ret)
+{
+    if (row.len == 0)
+        return false;
+    if (batch->cluster->descriptions == NULL)
+        batch->cluster->descriptions = xcalloc(1, sizeof(struct derived_cache));
+    struct derived_cache *cache = batch->cluster->descriptions;
+    struct cached_description *slot =
+        &cache->at[XXH3_64bits(row.at, row.len) % array_len(cache->at)];
+    if (bytes_equal(buf_view(&slot->row), row)) {
+        *ret = description_copy(&slot->decoded);
+        return true;
+    }
+    if (!description_decode(row, true, ret))
+        return false;
+    description_replace(&slot->decoded, ret);
+    buf_reset(&slot->row);
+    buf_append_bytes(&slot->row, row);
+    return true;
+}
+
+void derived_cache_free(struct derived_cache *cache)
+{
+    for (size_t i = 0; cache != NULL && i < array_len(cache->at); i++) {
+        buf_deinit(&cache->at[i].row);
+        description_deinit(&cache->at[i].decoded);
+    }
+    free(cache);
 }
 
 /* The first row by key that is not below `key`. */
@@ -150,7 +188,7 @@ const char *derived_unrest(struct sim_cluster *cluster, uint32_t node,
     const char *wrong = NULL;
     for (uint32_t i = 0; i < rows.count && !wrong; i++) {
         cleanup(description_deinit) struct description d = {0};
-        bool whole = description_decode(rows.at[i].value, true, &d);
+        bool whole = derived_description(&batch, rows.at[i].value, &d);
         check(whole);
         if (!d.dropped)
             wrong = rules_of_table(&batch, &d);

@@ -55,6 +55,10 @@ struct bytes derived_after(struct derived_batch *batch, struct bytes key);
 struct store_rows derived_range(struct derived_batch *batch, struct bytes begin, struct bytes end);
 struct store_rows derived_table_rows(struct derived_batch *batch, enum keyspace_tag tag,
                                      uint32_t table);
+/* As description_decode, for a table's row. The rules ask for the same few rows at every batch, so
+ * the cluster keeps them decoded. */
+bool derived_description(struct derived_batch *batch, struct bytes row, struct description *ret);
+void derived_cache_free(struct derived_cache *cache);
 
 /* Judges each table of a node that should be at rest. Returns what is wrong, or NULL. */
 typedef const char *derived_table_rules(struct derived_batch *batch, const struct description *d);

@@ -8,7 +8,6 @@
 #include "region/data/history.h"
 #include "region/item/expiry.h"
 #include "region/store/keyspace.h"
-#include "region/table/description_wire.h"
 
 enum { MS_PER_S = 1000 };
 
@@ -23,7 +22,7 @@ static const char *check_record(struct derived_batch *batch, const struct derive
     cleanup(description_deinit) struct description d = {0};
     struct buf at cleanup(buf_deinit) = {0};
     if (!key.whole ||
-        !description_decode(derived_before(batch, keyspace_table(&at, key.table)), true, &d))
+        !derived_description(batch, derived_before(batch, keyspace_table(&at, key.table)), &d))
         return "an item of no table expired";
     /* It may have been switched off while this was on its way. */
     if (d.table.schema->expiry.len == 0)

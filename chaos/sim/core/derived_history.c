@@ -14,7 +14,6 @@
 #include "conflict/base/check.h"
 #include "region/data/history.h"
 #include "region/item/key.h"
-#include "region/table/description_wire.h"
 
 /* What the store says of a table before the batch. */
 struct place {
@@ -109,7 +108,7 @@ static bool read_table(struct judge *judge, uint32_t table)
     struct buf key cleanup(buf_deinit) = {0};
     cleanup(description_deinit) struct description d = {0};
     struct bytes value = derived_before(judge->batch, keyspace_table(&key, table));
-    if (value.len == 0 || !description_decode(value, true, &d))
+    if (!derived_description(judge->batch, value, &d))
         return false;
     judge->place = (struct place){
         .table = table,
@@ -160,7 +159,7 @@ static uint32_t find_table(struct judge *judge, struct store *store)
     struct store_rows rows = sim_store_rows(store, KEYSPACE_TABLE);
     for (uint32_t i = 0; i < rows.count; i++) {
         cleanup(description_deinit) struct description d = {0};
-        if (description_decode(rows.at[i].value, true, &d) && !d.dropped &&
+        if (derived_description(judge->batch, rows.at[i].value, &d) && !d.dropped &&
             d.strong.epoch == judge->place.epoch &&
             memcmp(d.table.group_id, judge->place.group_id, TABLE_ID_LEN) == 0)
             return d.table.number;

@@ -22,7 +22,6 @@
 #include "region/item/key.h"
 #include "region/store/index_row.h"
 #include "region/store/keyspace.h"
-#include "region/table/description_wire.h"
 
 /* The queue of a table: operations on tag 21, in order. */
 struct queue {
@@ -377,7 +376,7 @@ const char *derived_index(struct derived_batch *batch)
             continue;
         cleanup(description_deinit) struct description d = {0};
         struct bytes row = derived_after(batch, keyspace_table(&key, table));
-        if (row.len > 0 && description_decode(row, true, &d) && !d.dropped)
+        if (derived_description(batch, row, &d) && !d.dropped)
             wrong = check_table(batch, table, &d);
     }
     return wrong;

@@ -105,6 +105,16 @@ static struct bytes find_unread(struct bytes request)
     return BYTES_NONE;
 }
 
+/* The value of {"Item": VALUE}, which is each line of an export. Empty for any other object. */
+static struct bytes find_sole_item(struct bytes object)
+{
+    if (!json_take(&object, '{') || !bytes_is(json_take_value(&object), "\"Item\"") ||
+        !json_take(&object, ':'))
+        return BYTES_NONE;
+    struct bytes item = json_take_value(&object);
+    return json_is_next(&object, '}') ? item : BYTES_NONE;
+}
+
 const char *item_form_unwrap(const struct table_plan *plan, struct bytes *element,
                              struct bytes *unread)
 {
@@ -112,6 +122,11 @@ const char *item_form_unwrap(const struct table_plan *plan, struct bytes *elemen
                                          "Get"};
     if (item_text_has(*element, item_form_key(plan)))
         return NULL;
+    struct bytes item = find_sole_item(*element); /* each question below scans the whole element */
+    if (item.len > 0) {
+        *element = item;
+        return NULL;
+    }
     for (size_t i = 0; i < array_len(others); i++)
         if (item_text_has(*element, others[i]))
             return "an entry of this request puts no item: take out each Delete, Update, Get and "

@@ -358,7 +358,7 @@ class Bench:
         return catch_up.catch_up(self.options.beside, self.options.runs or RUNS)
 
     def neighbours(self) -> list[Verdict]:
-        return neighbours.neighbours()
+        return neighbours.neighbours(self.options.runs or RUNS)
 
     def unused(self) -> list[Verdict]:
         return unused.unused(self.options.beside, self.options.cost_seconds)

@@ -6,6 +6,7 @@ Its 99th percentile is compared with a bound. That is twice the time that one re
 of a link's delay is measured beside the same neighbour, as in links.py. Under HTTP/2, h2load is both clients."""
 
 import contextlib
+import dataclasses
 import json
 import multiprocessing
 import os
@@ -282,6 +283,11 @@ def measure(neighbour: Neighbour, http2: bool) -> list[Verdict]:
             Verdict(f"{name}: MiB in the door", peak, -640)]
 
 
-def neighbours() -> list[Verdict]:
-    return show([verdict for neighbour in NEIGHBOURS for http2 in (False, True)
-                 for verdict in measure(neighbour, http2)])
+def neighbours(runs: int) -> list[Verdict]:
+    """One stall of the host decides the 99th percentile of a run. So the median run counts, and the worst is shown."""
+    rounds = [[verdict for neighbour in NEIGHBOURS for http2 in (False, True) for verdict in measure(neighbour, http2)]
+              for _ in range(runs)]
+    ranked = [sorted(alike, key=lambda verdict: verdict.value) for alike in zip(*rounds)]
+    return show([dataclasses.replace(median := alike[runs // 2],
+                                     remark=f"worst {alike[-1].value:.2f}; {median.remark}".removesuffix("; "))
+                 for alike in ranked])

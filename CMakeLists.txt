@@ -30,6 +30,10 @@ if(TIDEMARK_SANITIZE)
   if(TIDEMARK_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL "Clang")
     add_link_options(LINKER:--gc-sections) # each exit would search an unused table of 4 MB for pointers
     add_compile_definitions(__SANITIZE_ADDRESS__) # as gcc does
+    add_compile_options(-fsanitize-address-destructor=none) # only a library that is unloaded needs it
+    if(CMAKE_C_COMPILER_VERSION VERSION_LESS 15) # it would compile this check into each function, and leave it off
+      add_compile_options(-fsanitize-address-use-after-return=never)
+    endif()
   endif()
 endif()
 if(TIDEMARK_TESTS AND NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_C_FLAGS MATCHES "-flto")
@@ -39,7 +43,7 @@ if(TIDEMARK_TESTS AND NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_C_FLAGS MATCHES "-f
   endif()
 endif()
 if(TIDEMARK_FUZZ) # what libFuzzer needs at least; other programs run with these counters at nearly full speed
-  add_compile_options(-fsanitize-coverage=inline-8bit-counters,pc-table)
+  add_compile_options(-fsanitize-coverage=inline-8bit-counters)
 endif()
 if(TIDEMARK_PROFILE STREQUAL "generate")
   set(profile_options -fprofile-generate -fprofile-update=atomic)
@@ -196,7 +200,7 @@ endif()
 add_library(tidemark-disk MODULE chaos/inject/shim/disk.c chaos/inject/shim/disk_rules.c)
 set_target_properties(tidemark-disk PROPERTIES PREFIX "" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR})
 if(TIDEMARK_SANITIZE)
-  target_compile_options(tidemark-disk PRIVATE -fno-sanitize=all)
+  target_compile_options(tidemark-disk PRIVATE -fno-sanitize=all $<$<C_COMPILER_ID:Clang>:-Qunused-arguments>)
   target_link_options(tidemark-disk PRIVATE -fno-sanitize=all)
 endif()
 if(TIDEMARK_FUZZ)

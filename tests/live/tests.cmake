@@ -69,6 +69,7 @@ live_test(faults/fault_list 8 features asan RUN faults/fault_list Mixing)
 live_test(faults/fault_sequences 30 release RUN faults/fault_list Sequences)
 live_test(verdicts/failover_limits 20 features)
 live_test(verdicts/failover_definition 12 features)
+live_test(dynamodb/door_neighbours 15 release)
 live_test(dynamodb/refused_writes 20 release)
 live_test(verdicts/departures 20 asan)
 live_test(aws/kinesis 4 features asan RUN aws/kinesis Streams)
@@ -91,7 +92,8 @@ live_test(verdicts/seeded_losses 25 asan)
 foreach(name clients/libraries dynamodb/door_crowds dynamodb/ranges dynamodb/read_delay faults/request_regions
         harness/console_users harness/openapi_answers harness/table_files replication/conflict_ledger
         replication/homes replication/machines verdicts/checkpoints verdicts/drill verdicts/failover_outages
-        verdicts/late_requests verdicts/lost_list verdicts/report_files verdicts/table_histories)
+        verdicts/late_requests verdicts/lost_list verdicts/report_files verdicts/table_histories
+        dynamodb/transaction_kills faults/request_faults harness/console_report harness/waits verdicts/report_notes)
   live_test(${name} 20 asan)
 endforeach()
 

@@ -17,8 +17,8 @@ from verdicts.units_test import lose_writes_of, snippet
 HERE = os.path.join(PROGRAMS, "go")
 PACKAGES = "/usr/share/gocode"
 SETTINGS = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "CGO_ENABLED": "0",
-            "GOFLAGS": "-gcflags=github.com/...=-l",  # without inlining, the SDK compiles sooner
             "GOCACHE": os.path.abspath(os.path.join(BUILD, "go-cache"))}
+UNOPTIMIZED = "-gcflags=github.com/...=-N -l -dwarf=false"  # the SDK compiles sooner
 AROUND_SNIPPET = """package main
 import (
     "context"
@@ -50,8 +50,8 @@ class Go(ClusterTest):
         with tempfile.TemporaryDirectory() as built:
             program = os.path.join(built, "global_table")
             started = time.monotonic()
-            subprocess.run(["go", "test", "-c", "-vet=off", "-o", program, "global_table_test.go"], cwd=HERE,
-                           env=SETTINGS, check=True, timeout=20 * DEADLINE)
+            subprocess.run(["go", "test", "-c", "-vet=off", UNOPTIMIZED, "-o", program, "global_table_test.go"],
+                           cwd=HERE, env=SETTINGS, check=True, timeout=20 * DEADLINE)
             print(f"building took {time.monotonic() - started:.1f} s")
             super().setUpClass()
             cls.outputs = [cls.run_program(program, scheme) for scheme in ("http", "https")]
@@ -83,7 +83,8 @@ class Go(ClusterTest):
     def test_the_manuals_lines_name_a_unit_of_work(self):
         source = Path(self.enterContext(tempfile.TemporaryDirectory()), "unit.go")
         source.write_text(AROUND_SNIPPET % tuple(snippet("go").removeprefix("// import ").split("\n", 1)))
-        self.assertEqual(lose_writes_of(self.cluster, "go", "run", source, env=SETTINGS)[1], [("a", "order-17", None)])
+        self.assertEqual(lose_writes_of(self.cluster, "go", "run", UNOPTIMIZED, source, env=SETTINGS)[1],
+                         [("a", "order-17", None)])
 
 
 if __name__ == "__main__":

@@ -17,6 +17,7 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, JAPAN, SANITIZED, TIDEMARK, USA, Client, ClusterTest, main, wait_until
+from lib.processes import peak_kib
 
 ITEM_BYTES, REQUEST_BYTES, RECORD_BYTES, MEMORY_MB_MAX = 400 * 1024, 16 << 20, 20 << 20, 300
 ROOM = ITEM_BYTES - 20  # beside the key, and the name and brackets of one list
@@ -90,10 +91,6 @@ def hostile_items(length):
                                       '""', ',"\\u0000":""}', 333_300)
 
 
-def peak_kib(pid):
-    return int(re.search(r"VmHWM:\s+(\d+)", Path(f"/proc/{pid}/status").read_text()).group(1))
-
-
 class Limits(ClusterTest):
     def setUp(self):
         super().setUp()
@@ -101,6 +98,7 @@ class Limits(ClusterTest):
         self.bucket = Path(self.cluster.data, "regions", "s3", "bucket")
         self.bucket.mkdir(parents=True, exist_ok=True)
         self.usa = self.client(USA, through_door=True)
+        self.pages = {}
 
     def send(self, operation, **members):
         """Like an SDK, it repeats a request after status 500: a strong write may time out on a busy machine."""
@@ -111,10 +109,20 @@ class Limits(ClusterTest):
         return json.loads(answer)
 
     def holds(self, table, items, region=USA):
-        found = {item["pk"]["S"]: item for page in self.client(region).pages(
-            "Scan", TableName=table, ConsistentRead=True) for item in page["Items"]}
-        self.assertTrue(found == {item["pk"]["S"]: item for item in items}, f"{table} in {region} has {list(found)}")
-        return True
+        """Parsing a page takes longer than all that Tidemark does with it, and copies of a table have equal pages."""
+        wanted, found, start = {item["pk"]["S"]: item for item in items}, {}, None
+        while True:
+            status, _, text = self.client(region).raw(
+                "Scan", {"TableName": table, "ConsistentRead": True, "ExclusiveStartKey": start})
+            self.assertEqual(status, 200, text[:500])
+            page = self.pages[text] = self.pages.get(text) or json.loads(text)
+            for number, item in enumerate(page["Items"]):
+                key = item["pk"]["S"]
+                self.assertTrue(item == wanted.get(key), f"{table} in {region} has a wrong item {key}")
+                found[key] = page["Items"][number] = wanted[key]  # it is equal, and takes no further memory
+            if not (start := page.get("LastEvaluatedKey")):
+                self.assertEqual(found.keys(), wanted.keys(), f"{table} in {region}")
+                return True
 
     def imported(self, table, prefix, **members):
         arn = self.usa.call("ImportTable", S3BucketSource={"S3Bucket": "bucket", "S3KeyPrefix": prefix},

@@ -105,6 +105,14 @@ class SmallProject(unittest.TestCase):
         self.scripts(early_test="echo '[  FAILED  ] first'")
         self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped")
 
+    def test_packages_for_tests_are_installed_beside_the_build_and_before_any_test(self):
+        self.write({"build.sh": f"touch {self.root}/built", ".ci/packages.sh": """check_packages=(client)
+            install_missing() {
+                [[ ${2-} != client ]] || { until [[ -f built ]]; do sleep 0.1; done; sleep 1; touch installed; }
+            }"""})
+        self.scripts(one="test -f installed")
+        self.ends(self.start("unit"), 0, "2 passed, 0 failed, 0 skipped")
+
     def test_no_test_runs_after_a_failed_build(self):
         self.write({"build.sh": "echo a mistake; exit 1"})
         self.assertIn("a mistake", self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped"))

@@ -45,7 +45,7 @@ READMES = sorted(page for top in ("chaos", "conflict", "net", "region") for page
                  if "node_modules" not in page.parts)  # they have the rarer examples
 FENCED = re.compile(r"((?:^ *<!--[^\n]*-->\n)*)^ *```(\w*)\n(.*?)^ *```$", re.M | re.S)
 EXEMPTING = {"file", "from", "tested by", "not run"}
-WORDS_MAX, PAGE_WORDS_MAX = 83_000, 2_100  # of all Markdown, and of one page of docs/
+WORDS_MAX, PAGE_WORDS_MAX = 80_000, 2_100  # of all Markdown, and of one page of docs/
 WORDS_MAX_OF = {"README.md": 800, "CHANGELOG.md": 3_000, "CONTRIBUTING.md": 3_500, "docs/reference/notes.md": 2_800}
 PORTS = 12  # the front door, the Regions, and last the control API
 

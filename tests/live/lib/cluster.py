@@ -31,11 +31,11 @@ from lib.processes import children_of, free_ports, is_running
 
 LIVE = inheritance.LIVE
 ROOT, PROGRAMS = os.path.dirname(os.path.dirname(LIVE)), os.path.join(LIVE, "programs")
-BUILD = os.environ.get("TIDEMARK_BUILD", os.path.join(ROOT, "build", "release"))
-TIDEMARK = os.path.abspath(os.path.join(BUILD, "tidemark"))
+BUILD = os.path.abspath(os.environ.get("TIDEMARK_BUILD", os.path.join(ROOT, "build", "release")))
+TIDEMARK = os.path.join(BUILD, "tidemark")
 try:
     with open(os.path.join(BUILD, "tidemark-region"), "rb") as program:
-        SANITIZED = b"san_init\0" in program.read()  # __asan_init or __tsan_init
+        SANITIZED = b"san_init\0" in program.read(1 << 20)  # __asan_init or __tsan_init, among the dynamic symbols
 except OSError as missing:
     sys.exit(f"{missing}. Build first (./up does), or set TIDEMARK_BUILD to a build directory.")
 # Deadlines are for a broken program, not for a slow machine: sanitized builds share two cores.

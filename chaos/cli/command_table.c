@@ -305,10 +305,10 @@ const struct command command_table[] = {
      POST("/v1/regions/$R/kms-enable"), .body = "{\"table\":\"$TABLE\"}",
      .sentence = "the KMS key of $TABLE in $R is enabled\n"},
 
-    {"request KIND", "strike one call of a program, or every call",
+    {"request KIND", "hit one call of a program, or every call",
      "Sets a fault for single calls at the front door, and prints its id.\v"
      "Example: tidemark request lost-answer --operation UpdateItem --nth 2\n\n"
-     "The fault counts the calls from now on that its kind fits, and strikes a call's first try. "
+     "The fault counts the calls from now on that its kind fits, and hits a call's first try. "
      "A stale read can miss only writes that come after this command. `tidemark request clear` "
      "and `tidemark heal` end the fault, and heal also starts a lost Region again. A reset ends "
      "it too, unless it has --every: so it holds for a whole suite of tests.\n\n"
@@ -316,14 +316,14 @@ const struct command command_table[] = {
      OPTIONS({"region", "R", "Only calls to this Region", MEMBER(region)},
              {"operation", "OP", "Only this operation, or several with commas", MEMBER(operations)},
              {"table", "NAME", "Only calls on this table", MEMBER(table)},
-             {"nth", "N", "Strike the Nth such call (default: 1)", MEMBER(count), .low = 1,
+             {"nth", "N", "Hit the Nth such call (default: 1)", MEMBER(count), .low = 1,
               .high = REQUEST_NTH_MAX},
              {"every", NULL, "Hit each such call, also after a reset", MEMBER(every)},
              {"unreplicated", "N", "The lost Region's last N writes have not replicated",
               MEMBER(limit), .high = REQUEST_UNREPLICATED_MAX}),
      .help_end = request_command_help, .run = request_command,
      .overview = {"request KIND|list|clear", "lose an answer, give a stale read, and more"}},
-    {"request list", "list these faults, and how often they struck", GET("/v1/faults"),
+    {"request list", "list these faults, and how often they hit", GET("/v1/faults"),
      .run = request_list_command},
     {"request clear", "end them all", GET("/v1/faults"), .run = request_list_command},
 

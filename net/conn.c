@@ -449,9 +449,9 @@ static bool host_has_room(struct http_host *host, size_t len)
 {
     struct conn *conn = conn_of_host(host);
     const struct server *server = conn->server;
-    uint64_t own = answer_bytes(conn);
+    uint64_t own = answer_bytes(conn), budget = server->limits.answer_bytes_total_max;
     note_unsent(conn, own);
-    if (server->answer_bytes + len > server->limits.answer_bytes_total_max)
+    if (server->answer_bytes + len > budget || own > budget / 4 * 3)
         return false;
     note_unsent(conn, own + len); /* others may be answered before this one is seen to wait */
     return true;

@@ -24,7 +24,7 @@ struct server_limits {
     uint64_t body_bytes_max;       /* 16 MiB after decompression; 413 beyond */
     uint64_t body_bytes_total_max; /* of all requests being received; 256 MiB; 503 beyond */
     /* Of answers that clients have not taken, all connections together; 256 MiB; beyond it, a large
-     * answer is replaced by a 503. */
+     * answer is replaced by a 503. So is that of a connection which holds three quarters. */
     uint64_t answer_bytes_total_max;
     uint32_t streams_max;  /* HTTP/2 concurrent streams a connection; 256 */
     uint32_t pipeline_max; /* HTTP/1.1 requests in progress a connection; 64, then reading stops */

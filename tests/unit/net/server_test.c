@@ -269,6 +269,33 @@ static void test_answers_that_nobody_reads_are_bounded(void **state)
     buf_deinit(&body);
 }
 
+static void test_one_connection_leaves_room_for_the_answers_of_others(void **state)
+{
+    (void)state;
+    enum { ASKED = 20, BODY = 1 << 20 };
+    static const uint8_t body[BODY];
+    struct server_limits limits = server_limits_default();
+    limits.answer_bytes_total_max = 10 * BODY;
+    struct fixture f;
+    start(&f, &limits);
+    f.hold = true;
+    struct raw *stalled = raw_open(&f.loop, server_port(f.server));
+    tcp_read(&stalled->tcp, false);
+    for (int request = 0; request < ASKED; request++)
+        raw_send(stalled, "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    raw_until(&f.loop, f.requests == ASKED);
+    struct raw *other = raw_open(&f.loop, server_port(f.server));
+    raw_send(other, "GET / HTTP/1.1\r\nHost: h\r\n\r\n");
+    raw_until(&f.loop, f.requests == ASKED + 1);
+    f.answer = bytes_make(body, BODY);
+    answer_held(&f);
+    raw_until(&f.loop, raw_has(other, "HTTP/1.1 "));
+    assert_true(raw_has(other, "HTTP/1.1 200"));
+    raw_close(stalled);
+    raw_close(other);
+    stop(&f);
+}
+
 static void test_a_refusal_arrives_although_the_client_still_sends(void **state)
 {
     (void)state;
@@ -452,6 +479,7 @@ int main(void)
         cmocka_unit_test(test_connections_max),
         cmocka_unit_test(test_a_client_that_does_not_read),
         cmocka_unit_test(test_answers_that_nobody_reads_are_bounded),
+        cmocka_unit_test(test_one_connection_leaves_room_for_the_answers_of_others),
         cmocka_unit_test(test_a_refusal_arrives_although_the_client_still_sends),
         cmocka_unit_test(test_sniffing),
         cmocka_unit_test(test_half_closed),

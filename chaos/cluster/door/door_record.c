@@ -167,7 +167,8 @@ static bool writes_items(const struct journal_row *row)
 static void note_failure(struct door_recorder *recorder, struct journal_row *row, struct bytes body)
 {
     bool failed = row->left_ns != 0 || row->status == 0 || row->status >= 500;
-    if (!recorder->expects_guests || !failed || !writes_items(row) || body.len == 0)
+    bool noted = row->digest != 0; /* when its client left */
+    if (!recorder->expects_guests || !failed || noted || !writes_items(row) || body.len == 0)
         return;
     body_note_digest(row, body);
     meanings_note_failure(&recorder->meanings, body, row->digest);

@@ -9,7 +9,6 @@
 #include <uthash.h>
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/base/text/region_json.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
@@ -123,8 +122,7 @@ static uint64_t hash_part(json_t *part)
 /* 0: the body has no meaning. */
 static uint64_t hash_body(struct bytes body)
 {
-    json_t *request cleanup(json_release) =
-        json_is_within_bounds(body) ? region_json_parse(body) : NULL;
+    json_t *request cleanup(json_release) = json_read(NULL, body);
     return json_is_object(request) ? hash_part(request) | 1 : 0;
 }
 

@@ -109,6 +109,7 @@ static void before_blocking(uv_prepare_t *prepare)
     run_tasks(loop, &loop->tasks);
     arm_timer(loop);
     loop->urgent_ns = 0;
+    loop->first_reads = 0;
     if (loop->spin)
         spin_for_input(loop, steal(&loop->spin));
 }

@@ -56,6 +56,7 @@ struct loop {
     struct buf spares[LOOP_SPARES_MAX]; /* memory of output buffers that are empty now */
     uint32_t spare_count;
     struct buf large_spares[2]; /* see stand_in_deinit; an answer is copied twice */
+    uint32_t first_reads;       /* of new connections, in this round (tcp.c) */
     uint32_t lookups;           /* of names, under way in libuv's threads (lookup.h) */
 };
 

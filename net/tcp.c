@@ -19,6 +19,9 @@
 enum { READS_MAX = 32 };
 /* A loop with urgent work keeps its rounds short, and takes no more bytes than this. */
 enum { URGENT_READ_BYTES_MAX = 128 << 10 };
+/* A connection's first read sets up its protocol. Such a loop spreads a crowd of new connections
+ * over several rounds, in which the older ones are served too. */
+enum { URGENT_FIRST_READS_MAX = 16 };
 enum { WRITE_BYTES_MAX = 512 << 10 }; /* of one system call */
 
 /* -1 without a socket, which every system call refuses. */
@@ -232,6 +235,9 @@ static void on_readable(uv_stream_t *stream, ssize_t status, const uv_buf_t *run
     (void)run;
     struct tcp *tcp = container_of(stream, struct tcp, handle);
     check(status == UV_ENOBUFS);
+    if (!tcp->has_read && tcp->loop->urgent && ++tcp->loop->first_reads > URGENT_FIRST_READS_MAX)
+        return; /* the next round finds it readable again */
+    tcp->has_read = true;
     size_t left = tcp->loop->urgent ? URGENT_READ_BYTES_MAX : SIZE_MAX;
     for (int reads = 0; reads < READS_MAX && left > 0 && tcp->reading && !tcp->closing; reads++) {
         loop_serve_urgent(tcp->loop);

@@ -48,7 +48,7 @@ struct tcp {
     uv_write_t write;
     uv_shutdown_t shutdown;
     uv_connect_t connect;
-    bool write_busy, reading, finishing, shut, closing;
+    bool write_busy, reading, has_read, finishing, shut, closing;
     bool reset;             /* the other side has reset it, or stalled it for too long */
     uint64_t busy_since_ms; /* uv_now when write_busy was set */
 };

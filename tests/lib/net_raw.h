@@ -61,7 +61,7 @@ static inline void raw_gone(struct tcp *tcp)
         }                                                                                          \
     } while (0)
 
-static inline struct raw *raw_open(struct loop *loop, uint16_t port)
+static inline struct raw *raw_new(struct loop *loop)
 {
     static const struct tcp_owner owner = {
         .space = raw_space,
@@ -73,12 +73,18 @@ static inline struct raw *raw_open(struct loop *loop, uint16_t port)
         .connected = raw_connected,
         .gone = raw_gone,
     };
+    struct raw *raw = xcalloc(1, sizeof(*raw));
+    tcp_init(&raw->tcp, loop, &owner);
+    return raw;
+}
+
+static inline struct raw *raw_open(struct loop *loop, uint16_t port)
+{
     char address[32];
     struct sockaddr_storage where;
-    struct raw *raw = xcalloc(1, sizeof(*raw));
+    struct raw *raw = raw_new(loop);
     snprintf(address, sizeof(address), "127.0.0.1:%u", port);
     check(tcp_address(address, &where));
-    tcp_init(&raw->tcp, loop, &owner);
     tcp_connect(&raw->tcp, (struct sockaddr *)&where);
     while (!raw->connected && !raw->ended)
         uv_run(&loop->uv, UV_RUN_ONCE);

@@ -3,9 +3,11 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
+#include "chaos/verdict/history/items.h"
 #include "chaos/verdict/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
+#include "conflict/hlc.h"
 #include "region/api/json/json.h"
 
 enum { SEEN_LEN_MAX = 1024 };
@@ -32,7 +34,8 @@ void ledger_pairs_add(struct ledger_pairs *pairs, const json_t *row, struct outc
 {
     const struct scenario_cluster *cluster = &outcome->scenario->cluster;
     const char *table = json_get_text_or(row, "table", "");
-    struct final_conflict pair = {.late = json_has_text(row, "kind", "late")};
+    struct final_conflict pair = {.late = json_has_text(row, "kind", "late"),
+                                  .detected_ms = json_get_whole(row, "detected_at_ms")};
     struct buf key cleanup(buf_deinit) = {0};
     if (table_name_allowed(table) && !scenario_counts_table(outcome->scenario, table))
         return;
@@ -69,6 +72,15 @@ static int pair_order(const void *a, const void *b)
     return order != 0 ? order : strcmp(x->key, y->key);
 }
 
+/* The journal lacks the writes of an earlier start, so no checker misses one. */
+static bool overwrites_earlier(const struct final_conflict *row, const struct outcome *outcome)
+{
+    return outcome->resumed && !outcome->recent && !(row->loser_deleted && row->winner_deleted) &&
+           hlc_ms(row->loser.hlc) < outcome->began_wall_ms &&
+           row->detected_ms >= outcome->began_wall_ms &&
+           !outcome_leaves_out(outcome, row->loser.origin);
+}
+
 void ledger_pairs_conclude(struct ledger_pairs *pairs, struct outcome *outcome)
 {
     struct final_conflict *rows = (void *)pairs->rows.at;
@@ -81,9 +93,12 @@ void ledger_pairs_conclude(struct ledger_pairs *pairs, struct outcome *outcome)
             rows[count++] = rows[i];
         rows[count - 1].regions |= rows[i].regions;
         rows[count - 1].late |= rows[i].late;
+        numbers_lower(&rows[count - 1].detected_ms, rows[i].detected_ms);
         if (rows[i].image != NULL)
             rows[count - 1].image = rows[i].image;
     }
+    for (uint32_t i = 0; i < count; i++)
+        outcome->earlier_overwritten += overwrites_earlier(&rows[i], outcome);
     outcome->conflicts = arena_copy(&outcome->arena, rows, count * sizeof(*rows));
     outcome->conflict_count = count;
     outcome->conflicts_whole = !pairs->lacking;

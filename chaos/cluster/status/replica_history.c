@@ -209,6 +209,24 @@ static void note_initial(struct replica_history *replicas, struct replica_table 
         vv_join(&table->initial[i], &copy->logs[i].known);
 }
 
+/* A process in the same epoch as the one before it has all that one's writes. */
+static void follow_initial(const struct replica_table *table, struct replica_copy *copy)
+{
+    const struct replica_copy *before = copy->before;
+    for (uint32_t i = 0; i < copy->log_count && i < table->initial_count; i++) {
+        struct replica_history_log *log = &copy->logs[i];
+        const struct vv *initial = &table->initial[i];
+        if (before != NULL && i < before->log_count && before->logs[i].epoch == log->epoch)
+            vv_join(&log->of_initial, &before->logs[i].of_initial);
+        for (uint32_t j = 0; j < initial->count; j++) {
+            uint16_t origin = initial->at[j].origin;
+            uint64_t seq = vv_in_epoch(&log->known, origin, version_epoch(initial->at[j].seq));
+            if (seq != 0)
+                vv_raise(&log->of_initial, origin, seq);
+        }
+    }
+}
+
 static void hear_table(struct replica_history *replicas,
                        const struct replica_history_answer *answer,
                        const struct status_table *shown, enum replica_history_state state)
@@ -238,6 +256,7 @@ static void hear_table(struct replica_history *replicas,
     read_copy(replicas, shown, copy);
     if (!(replicas->heard >> answer->region & 1))
         note_initial(replicas, table, copy);
+    follow_initial(table, copy);
     /* A table that was forced out for its key has no writes of its own until the key returns. */
     if (shown->forced_splits > 0 && !table->has_own_writes)
         table->has_own_writes =

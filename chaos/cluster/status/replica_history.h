@@ -36,7 +36,8 @@ struct replica_history_log { /* of one partition */
     /* How far other Regions knew this Region's log while it was dead. Later answers may mislead,
      * because a Region that has lost data can give the same numbers to new writes. */
     struct vv others_knew;
-    bool partial; /* an unfinished snapshot has brought items that `known` does not cover */
+    struct vv of_initial; /* `known` in the epochs of the table's `initial`, which it may forget */
+    bool partial;         /* an unfinished snapshot has brought items that `known` does not cover */
 };
 
 enum replica_history_state {

@@ -212,9 +212,26 @@ static bool carries_on(const struct outcome_table *other, const struct outcome_t
                               other->final.forced_splits == table->final.forced_splits);
 }
 
+/* A vector takes an epoch that it has forgotten for known. Then the earlier answers decide. */
+static uint64_t count_lacking_in(const struct replica_table *heard, const struct final_state *final,
+                                 uint32_t partition, struct version last)
+{
+    const struct vv *known = &final->logs[partition].known;
+    uint64_t epoch = version_epoch(last.seq), had = last.seq - version_epoch_base(epoch), most = 0;
+    if (count_in(known, last.origin, epoch) > 0 || !vv_knows(known, last.origin, last.seq))
+        return vv_count_lacking(known, last.origin, last.seq);
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
+        const struct replica_copy *copy = heard->copies[i];
+        if (copy != NULL && partition < copy->log_count &&
+            (final->serving >> i & 1 || (final->deleted && copy->state != REPLICA_HELD)))
+            numbers_raise(&most, count_in(&copy->logs[partition].of_initial, last.origin, epoch));
+    }
+    return most < had ? had - most : 0;
+}
+
 /* How many writes of one log, up to `last`, the survivors lack. If all replicas were forced out,
  * there is no survivor, and each replica should have the writes. */
-static uint64_t count_lacking(const struct replica_table *heard, const struct outcome *outcome,
+static uint64_t count_lacking(const struct replica_history *replicas, const struct outcome *outcome,
                               const struct outcome_table *table, uint32_t partition,
                               struct version last)
 {
@@ -227,10 +244,12 @@ static uint64_t count_lacking(const struct replica_table *heard, const struct ou
             numbers_lower(&least, last.seq - version_epoch_base(version_epoch(last.seq)));
         else if (partition < final->log_count)
             numbers_lower(&least,
-                          vv_count_lacking(&final->logs[partition].known, last.origin, last.seq));
+                          count_lacking_in(replica_history_find(replicas, outcome->tables[i].id),
+                                           final, partition, last));
     }
     if (least != UINT64_MAX)
         return least;
+    const struct replica_table *heard = replica_history_find(replicas, table->id);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         const struct replica_copy *copy = heard->copies[i];
         if (copy != NULL && copy->split && partition < copy->log_count)
@@ -238,15 +257,6 @@ static uint64_t count_lacking(const struct replica_table *heard, const struct ou
                           vv_count_lacking(&copy->logs[partition].known, last.origin, last.seq));
     }
     return most;
-}
-
-static bool is_left_out(const struct outcome *outcome, uint16_t origin)
-{
-    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
-    for (uint8_t i = 0; i < cluster->region_count; i++)
-        if (cluster->region[i].id == origin)
-            return outcome->left_out_regions >> i & 1;
-    return outcome->left_out_regions != 0;
 }
 
 uint64_t replica_history_count_initial_missing(const struct replica_history *replicas,
@@ -258,8 +268,8 @@ uint64_t replica_history_count_initial_missing(const struct replica_history *rep
     for (uint32_t i = 0; i < heard->initial_count && !heard->ever_strong; i++) {
         const struct vv *had = &heard->initial[i];
         for (uint32_t j = 0; j < had->count; j++)
-            if (!is_left_out(outcome, had->at[j].origin))
-                count += count_lacking(heard, outcome, table, i,
+            if (!outcome_leaves_out(outcome, had->at[j].origin))
+                count += count_lacking(replicas, outcome, table, i,
                                        (struct version){0, had->at[j].origin, had->at[j].seq});
     }
     return count;

@@ -122,8 +122,9 @@ struct final_conflict { /* a row of the lost-write ledger */
     const char *winner_seen, *loser_seen;
     struct version winner, loser;
     bool winner_deleted, loser_deleted;
-    bool late;        /* the loser had seen the winner */
-    uint64_t regions; /* bits: the Regions that compared the two writes */
+    bool late;            /* the loser had seen the winner */
+    uint64_t regions;     /* bits: the Regions that compared the two writes */
+    uint64_t detected_ms; /* when the first did, on its clock; it is not saved */
 };
 
 #endif

@@ -331,7 +331,7 @@ enum judge_gap judge_find_gap(const struct outcome *outcome)
         return outcome->tally.has_gap ? JUDGE_GAP_JOURNAL : JUDGE_GAP_FORGOTTEN;
     if (outcome_has_event(outcome, OUTCOME_UNREADABLE))
         return JUDGE_GAP_UNREADABLE;
-    if (outcome->earlier_missing)
+    if (outcome->earlier_missing || outcome->earlier_overwritten > 0)
         return JUDGE_GAP_EARLIER;
     if (measure_doubt(outcome, METRIC_MISSING) > 0)
         return JUDGE_GAP_DOUBTFUL;

@@ -336,6 +336,8 @@ static double doubt_of_writes(const struct outcome *outcome, enum scenario_metri
     if ((writes || sizes) &&
         (outcome->earlier_missing || outcome_has_event(outcome, OUTCOME_UNREADABLE)))
         return INFINITY;
+    if (updates && outcome->earlier_overwritten > 0)
+        return INFINITY;
     if (updates && figure(outcome, "rpo", "unjudged_lww", &doubt))
         return doubt;
     if ((!updates && !writes && !sizes) || (updates && !chained && !looked) ||

@@ -286,3 +286,12 @@ const char *outcome_find_event(const struct outcome *outcome, const char *kind)
             return outcome->events[i].text;
     return NULL;
 }
+
+bool outcome_leaves_out(const struct outcome *outcome, uint16_t origin)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    for (uint8_t i = 0; i < cluster->region_count; i++)
+        if (cluster->region[i].id == origin)
+            return outcome->left_out_regions >> i & 1;
+    return outcome->left_out_regions != 0;
+}

@@ -248,17 +248,18 @@ struct outcome {
     bool of_options; /* the scenario's `expect` comes from the options of `report` or `drill` */
     /* It tells of a cluster that still runs. Requests before began_ns are left out. */
     bool ongoing;
-    bool recent;               /* the cluster ran before began_ns too */
-    uint64_t past_ms;          /* if `recent`: the latest time that an earlier version may have */
-    bool shortened;            /* it begins later than was asked for */
-    bool writes_under_way;     /* some had begun at the end, and were too young to be judged */
-    bool arriving;             /* a survivor may yet get writes of a Region that has stopped */
-    bool stalled;              /* or it may have them, and cannot store them */
-    const char *journal_lack;  /* why the journal lacks rows although it shows no gap; or NULL */
-    bool resumed;              /* it was started on the data of an earlier start */
-    bool earlier_missing;      /* some table lacks writes of that start */
-    uint64_t paused_regions;   /* bits: of down_regions */
-    uint64_t left_out_regions; /* bits: the writes that were made in them are not judged */
+    bool recent;              /* the cluster ran before began_ns too */
+    uint64_t past_ms;         /* if `recent`: the latest time that an earlier version may have */
+    bool shortened;           /* it begins later than was asked for */
+    bool writes_under_way;    /* some had begun at the end, and were too young to be judged */
+    bool arriving;            /* a survivor may yet get writes of a Region that has stopped */
+    bool stalled;             /* or it may have them, and cannot store them */
+    const char *journal_lack; /* why the journal lacks rows although it shows no gap; or NULL */
+    bool resumed;             /* it was started on the data of an earlier start */
+    bool earlier_missing;     /* some table lacks writes of that start */
+    uint64_t earlier_overwritten; /* that start's writes that have lost a conflict in this one */
+    uint64_t paused_regions;      /* bits: of down_regions */
+    uint64_t left_out_regions;    /* bits: the writes that were made in them are not judged */
     struct item_reading *readings;
     uint32_t reading_count;
 
@@ -387,5 +388,7 @@ const char *outcome_table_text(struct outcome *outcome, const struct outcome_tab
 /* judge.c: runs the checkers that the workload calls for, on what the outcome holds of the run, and
  * fills all from `checks` to `exit`. Pure. now_ns is called to time checkers; NULL: not timed. */
 void outcome_judge(struct outcome *outcome, uint64_t (*now_ns)(void));
+/* Whether the writes of the Region with this id are not judged. */
+bool outcome_leaves_out(const struct outcome *outcome, uint16_t origin);
 
 #endif

@@ -246,6 +246,9 @@ DOUBT(KEY_LOST, "The list may be incomplete: {why}.",
 DOUBT(EARLIER_WRITES_MISSING,
       "Table {table} lacks {count} write[|s] from before this `tidemark up`.",
       "Bring all replicas back, or count these writes as lost. --since leaves them out.")
+DOUBT(EARLIER_WRITES_OVERWRITTEN,
+      "Writes from before this `tidemark up` have lost {count} conflict[|s].",
+      "`tidemark conflicts` lists them. --since leaves them out.")
 DOUBT(NO_QUORUM, "A Region without a quorum may hold the doubtful writes.", "Start its zones.")
 DOUBT(ON_THEIR_WAY, "Writes of a lost replica are still on their way.", "Ask again shortly.")
 DOUBT(WRITES_IN_DOUBT, "The Regions cannot tell whether the doubtful writes are missing.",

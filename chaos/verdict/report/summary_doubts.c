@@ -62,9 +62,12 @@ static json_t *explain_no_write(struct summary *summary)
 
 static json_t *explain_earlier(struct summary *summary)
 {
+    const struct outcome *outcome = summary->outcome;
     json_t *note = NULL;
-    for (uint32_t i = 0; i < summary->outcome->table_count; i++) {
-        const struct outcome_table *table = &summary->outcome->tables[i];
+    if (outcome->earlier_overwritten > 0)
+        note = note_add(summary, NOTE_EARLIER_WRITES_OVERWRITTEN, outcome->earlier_overwritten);
+    for (uint32_t i = 0; i < outcome->table_count; i++) {
+        const struct outcome_table *table = &outcome->tables[i];
         if (table->earlier_missing > 0)
             note =
                 note_add(summary, NOTE_EARLIER_WRITES_MISSING, table->name, table->earlier_missing);

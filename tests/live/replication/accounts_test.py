@@ -188,6 +188,40 @@ class SecondStart(unittest.TestCase):
         self.cluster.command("region", "wipe", EUROPE)
         self.assert_unknown()
 
+    def wipe_until_its_first_log_is_forgotten(self):
+        for _ in range(3):
+            self.cluster.command("region", "wipe", EUROPE)
+            self.cluster.command("region", "restart", EUROPE)
+            wait_until("the replica takes a policy", lambda: not self.allow(READ, WRITE, SETTINGS))
+            self.cluster.wait_members("orders", (USA, EUROPE))
+            for key in "ab":
+                self.cluster.client(EUROPE, through_door=True).put("orders", pk=key)
+            self.cluster.wait_converged("orders")
+
+    def test_further_wipes_hide_no_loss(self):
+        self.wipe_until_its_first_log_is_forgotten()
+        self.assert_unknown()
+
+    def test_further_wipes_invent_no_loss(self):
+        self.allow(READ, WRITE, SETTINGS)
+        self.cluster.wait_converged("orders")
+        self.wipe_until_its_first_log_is_forgotten()
+        self.cluster.command("region", "restart", USA)
+        self.cluster.wait_converged("orders")
+        self.report(0)
+
+    def test_a_conflict_counts_in_the_start_that_finds_it(self):
+        self.cluster.client(USA, through_door=True).put("orders", pk="a", by="usa")
+        self.allow(READ, WRITE, SETTINGS)
+        self.cluster.wait_converged("orders")
+        report = self.report(3)
+        notes.one(report, "earlier_writes_overwritten", count=1)
+        notes.check_explained(report)
+        self.cluster.stop()
+        self.cluster = self.enterContext(Cluster(self.cluster.regions, data=self.cluster.data, options=OPTIONS))
+        self.cluster.client(USA, through_door=True).put("orders", pk="third")
+        self.report(0)
+
     def test_the_writes_arrive_after_an_outage(self):
         self.cluster.command("region", "kill", EUROPE)
         self.assert_unknown()

@@ -14,11 +14,6 @@ static bool is_among(struct bytes name, const char *const *names)
     return *names != NULL;
 }
 
-static bool has_member_like(struct bytes object, const char *name, const char *bracket)
-{
-    return bytes_starts_with(item_text_member(object, name), bytes_text(bracket));
-}
-
 const char *item_form_key(const struct table_plan *plan)
 {
     const json_t *key = json_array_get(json_object_get(plan->create, "KeySchema"), 0);
@@ -30,7 +25,7 @@ bool item_form_is_item(const struct table_plan *plan, struct bytes object)
 {
     static const char *const beside[] = {
         "Item", "Items", "Count", "ScannedCount", "TableName", "NextToken", "LastEvaluatedKey"};
-    bool holds = has_member_like(object, "Item", "{") || has_member_like(object, "Items", "[");
+    bool holds = item_text_peek(object, "Item") == '{' || item_text_peek(object, "Items") == '[';
     for (size_t i = 0; i < array_len(beside); i++)
         if (strcmp(item_form_key(plan), beside[i]) == 0 && holds)
             return false;
@@ -39,8 +34,8 @@ bool item_form_is_item(const struct table_plan *plan, struct bytes object)
 
 bool item_form_has_list(const struct table_plan *plan, struct bytes object)
 {
-    return has_member_like(object, plan->name, "[") ||
-           has_member_like(object, plan->logical_id, "[");
+    return item_text_peek(object, plan->name) == '[' ||
+           item_text_peek(object, plan->logical_id) == '[';
 }
 
 bool item_form_names_table(const struct table_plan *plan, struct bytes name)

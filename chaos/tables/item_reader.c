@@ -158,7 +158,7 @@ static const char *enter_value(struct item_reader *reader, struct bytes object)
     bool own = item_form_has_list(reader->plan, object);
     reader->standard = item_text_has(object, "Item") || (item_text_has(object, "Items") && !own) ||
                        item_text_has(object, "RequestItems") ||
-                       bytes_starts_with(item_text_member(object, "Responses"), bytes_literal("{"));
+                       item_text_peek(object, "Responses") == '{';
     reader->named = reader->standard || own;
     reader->listed = reader->place == ITEMS_IN_LIST;
     reader->in_object = take(reader, '{');

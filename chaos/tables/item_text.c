@@ -21,18 +21,43 @@ bool item_text_is_name(struct bytes string, const char *name)
     return json_is_string(text) && bytes_is(json_text(text), name);
 }
 
-struct bytes item_text_member(struct bytes object, const char *name)
+/* Most names that a reader asks for are absent. A search shows that much faster than a scan. */
+static bool may_hold(struct bytes text, const char *name)
 {
+    return name != NULL && text.len > 0 &&
+           (memchr(text.at, '\\', text.len) || memmem(text.at, text.len, name, strlen(name)));
+}
+
+/* The rest of the object from that member's value on; empty: there is none. */
+static struct bytes find_member(struct bytes object, const char *name)
+{
+    if (!may_hold(object, name))
+        return BYTES_NONE;
     for (char before = '{'; json_take(&object, before) && json_is_next(&object, '"');
          before = ',') {
         struct bytes key = json_take_value(&object);
         if (!json_take(&object, ':'))
             break;
-        struct bytes value = json_take_value(&object);
         if (item_text_is_name(key, name))
-            return value;
+            return object;
+        json_take_value(&object);
     }
     return BYTES_NONE;
+}
+
+struct bytes item_text_member(struct bytes object, const char *name)
+{
+    struct bytes rest = find_member(object, name);
+    return json_take_value(&rest);
+}
+
+char item_text_peek(struct bytes object, const char *name)
+{
+    struct bytes rest = find_member(object, name);
+    if (json_is_next(&rest, ',') || json_is_next(&rest, '}') || json_is_next(&rest, ']') ||
+        rest.len == 0)
+        return 0;
+    return (char)*rest.at;
 }
 
 size_t item_text_count_members(struct bytes object)

@@ -11,9 +11,11 @@
 bool item_text_is_name(struct bytes string, const char *name);
 /* The value of an object's member, or as much of it as the text has. Empty: there is none. */
 struct bytes item_text_member(struct bytes object, const char *name);
+/* The first character of that value, without a scan for its end. 0: there is none. */
+char item_text_peek(struct bytes object, const char *name);
 static inline bool item_text_has(struct bytes object, const char *name)
 {
-    return item_text_member(object, name).len > 0;
+    return item_text_peek(object, name) != 0;
 }
 size_t item_text_count_members(struct bytes object);
 /* Appends a plain JSON object in DynamoDB JSON, as a document client would send it. True: one of

@@ -6,6 +6,11 @@
 
 enum { BLOCK_BYTES = 256 };
 
+/* Within a value, no other character matters. */
+static const bool is_mark[UINT8_MAX + 1] = {
+    ['"'] = true, ['\\'] = true, ['\n'] = true, ['{'] = true,
+    ['}'] = true, ['['] = true,  [']'] = true};
+
 static bool is_plain_block(const uint8_t *at)
 {
     return !memchr(at, '"', BLOCK_BYTES) && !memchr(at, '\\', BLOCK_BYTES) &&
@@ -24,6 +29,10 @@ size_t json_scan_part(struct json_scan *state, struct bytes part, uint64_t *line
             continue;
         }
         uint8_t c = part.at[len];
+        if (!is_mark[c] && !scan.escaped && (scan.in_string || scan.depth > 0)) {
+            len++;
+            continue;
+        }
         bool closes = c == '}' || c == ']';
         if (scan.in_string) {
             scan.in_string = scan.escaped || c != '"';

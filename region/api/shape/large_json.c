@@ -11,12 +11,21 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/hex.h"
 #include "conflict/base/span.h"
 #include "region/api/json/json_scan.h"
 #include "region/api/json/value_json.h"
 
 static const char NOT_JSON[] = "The text is not valid JSON in UTF-8, or has a name twice";
+
+enum { REMEMBERED_MAX = 256, REMEMBERED_TEXT_BYTES_MAX = 32 };
+
+/* A short value that has passed the checks. A text has the most values if they are short, and few
+ * short values exist. Without their content, all lists are the same value, and so are all maps. */
+struct remembered {
+    struct buf text, encoded;
+};
 
 struct encoder {
     struct bytes rest;    /* of the text */
@@ -27,6 +36,7 @@ struct encoder {
     struct json_reader *reader;
     struct arena scratch; /* for one value */
     struct large_json_refusal refusal;
+    struct remembered remembered[REMEMBERED_MAX]; /* by the text's hash */
 };
 
 static void encoder_deinit(struct encoder *encoder)
@@ -36,6 +46,10 @@ static void encoder_deinit(struct encoder *encoder)
     buf_deinit(&encoder->part);
     json_reader_free(encoder->reader);
     arena_deinit(&encoder->scratch);
+    for (size_t i = 0; i < REMEMBERED_MAX; i++) {
+        buf_deinit(&encoder->remembered[i].text);
+        buf_deinit(&encoder->remembered[i].encoded);
+    }
 }
 
 static bool refuse(struct encoder *encoder, enum api_error error, const char *message)
@@ -156,6 +170,40 @@ static bool take_members(struct encoder *encoder, uint32_t depth, struct bytes *
     return expect(encoder, '}');
 }
 
+/* Checks and encodes the only value of a JSON list. *ret is valid until the next call. */
+static bool read_value(struct encoder *encoder, struct bytes text, struct bytes *ret)
+{
+    struct remembered *slot =
+        text.len > REMEMBERED_TEXT_BYTES_MAX
+            ? NULL
+            : &encoder->remembered[XXH3_64bits(text.at, text.len) % REMEMBERED_MAX];
+    if (slot && bytes_equal(buf_view(&slot->text), text)) {
+        *ret = buf_view(&slot->encoded);
+        return true;
+    }
+    json_t *list cleanup(json_release) = parse(encoder, encoder->reader, text);
+    if (!list)
+        return false;
+    if (json_array_size(list) != 1)
+        return refuse(encoder, API_SERIALIZATION, NOT_JSON);
+    arena_reset(&encoder->scratch);
+    const char *problem = shape_check_value(json_array_get(list, 0), &encoder->scratch);
+    if (problem)
+        return refuse(encoder, API_SERIALIZATION, problem);
+    struct value value;
+    problem = value_from_json(&encoder->scratch, json_array_get(list, 0), &value);
+    if (problem)
+        return refuse(encoder, API_VALIDATION, problem);
+    if (slot) {
+        buf_reset(&slot->text);
+        buf_append_bytes(&slot->text, text);
+        buf_reset(&slot->encoded);
+        buf_append_bytes(&slot->encoded, value.whole);
+    }
+    *ret = value.whole;
+    return true;
+}
+
 /* depth: the lists and maps around the value. */
 static bool encode_value(struct encoder *encoder, uint32_t depth)
 {
@@ -176,20 +224,12 @@ static bool encode_value(struct encoder *encoder, uint32_t depth)
     }
     buf_append(part, from, (size_t)(encoder->rest.at - from));
     buf_append_u8(part, ']');
-    json_t *list cleanup(json_release) = parse(encoder, encoder->reader, buf_view(part));
-    if (!list)
+    struct bytes encoded;
+    if (!read_value(encoder, buf_view(part), &encoded))
         return false;
-    if (json_array_size(list) != 1)
-        return refuse(encoder, API_SERIALIZATION, NOT_JSON);
-    arena_reset(&encoder->scratch);
-    const char *problem = shape_check_value(json_array_get(list, 0), &encoder->scratch);
-    if (problem)
-        return refuse(encoder, API_SERIALIZATION, problem);
-    struct value value;
-    problem = value_from_json(&encoder->scratch, json_array_get(list, 0), &value);
-    if (!problem && !content.at)
-        buf_append_bytes(&encoder->encoded, value.whole);
-    return !problem || refuse(encoder, API_VALIDATION, problem);
+    if (!content.at)
+        buf_append_bytes(&encoder->encoded, encoded);
+    return true;
 }
 
 /* ---- The text around them ---- */

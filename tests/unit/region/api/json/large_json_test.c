@@ -82,6 +82,19 @@ static void items_are_the_same(void **state)
     }
 }
 
+/* There are more of them than the reader remembers. */
+static void repeated_values_are_the_same(void **state)
+{
+    (void)state;
+    struct buf item cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
+    buf_append_text(&item, "{'a':{'L':[");
+    for (unsigned i = 0; i < 3000; i++)
+        buf_printf(&item, "{'L':[{'N':'%u'}]},{'L':[]},{'S':'%u'},", i % 700, i % 7);
+    buf_append_text(&item, "{'M':{}}]}}");
+    write_request(buf_text(&item), &text);
+    assert_true(compare(buf_view(&text), true));
+}
+
 static void refusals_are_the_same(void **state)
 {
     (void)state;
@@ -159,6 +172,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(items_are_the_same),
+        cmocka_unit_test(repeated_values_are_the_same),
         cmocka_unit_test(refusals_are_the_same),
         cmocka_unit_test(the_depth_is_the_same),
         cmocka_unit_test(damaged_texts_are_judged_alike),

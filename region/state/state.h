@@ -324,8 +324,8 @@ struct region {
     struct ledger_counts ledger;
     struct ledger_feed *feeds; /* ledger_rows.h */
     struct buf ledger_scratch;
-    struct ledger_original *ledger_originals; /* ledger_repeats.c; NULL: none is known */
-    struct feed_page *feed_pages;             /* ledger_copy.c */
+    struct ledger_originals *ledger_originals; /* ledger_repeats.c; NULL: none is known */
+    struct feed_page *feed_pages;              /* ledger_copy.c */
     uint64_t
         ledger_copy_bytes[VV_MAX]; /* by index of config.peers: its rows in batches in flight */
     uint64_t ledger_voids;         /* how often rows that a peer had sent were not stored */

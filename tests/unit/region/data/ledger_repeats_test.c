@@ -47,7 +47,7 @@ static uint32_t stored_rows(struct fixture *f, uint32_t node, uint32_t origin, s
     struct buf begin cleanup(buf_deinit) = {0};
     struct buf end cleanup(buf_deinit) = {0};
     struct feed_name feed = {LEDGER_LOST, f->nodes[origin].region, 0};
-    struct store_read read = {.range = true, .rows_max = 100, .bytes_max = UINT32_MAX};
+    struct store_read read = {.range = true, .rows_max = 1000, .bytes_max = UINT32_MAX};
     read.begin = ledger_key_row(&begin, feed, 0);
     feed.id = UINT64_MAX;
     read.end = ledger_key_row(&end, feed, UINT64_MAX);
@@ -181,11 +181,32 @@ static void a_row_that_was_not_stored_is_no_original(void **state)
     fixture_deinit(&f);
 }
 
+static void repeats_are_found_after_the_table_has_grown(void **state)
+{
+    (void)state;
+    enum { KEYS = 600, IMAGE_LEN = 2000 };
+    struct buf rows cleanup(buf_deinit) = {0};
+    struct fixture f;
+    begin_repeats(&f, 4 * KEYS);
+    fixture_cut_both(&f, 0, 1, true);
+    for (uint32_t i = 0; i < 2 * KEYS; i++) {
+        char key[DECIMAL_LEN_MAX + 1] = "";
+        decimal_encode(key, i / 2);
+        fixture_do(&f, i % 2, fixture_put(&f, "tbl", key, image(IMAGE_LEN)));
+    }
+    heal(&f, 1, 0);
+    heal(&f, 0, 1);
+    assert_int_equal(stored_rows(&f, 0, 1, &rows), KEYS);
+    assert_in_range(rows.len, KEYS, 200 * KEYS);
+    fixture_deinit(&f);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_page_may_be_larger_than_a_message),
         cmocka_unit_test(a_repeat_is_stored_short_and_relayed_whole),
+        cmocka_unit_test(repeats_are_found_after_the_table_has_grown),
         cmocka_unit_test(a_repeat_goes_with_its_original),
         cmocka_unit_test(a_dropped_row_is_no_original),
         cmocka_unit_test(a_row_that_was_not_stored_is_no_original),

@@ -5,44 +5,53 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/hash.h"
 #include "conflict/base/rng.h"
 #include "region/store/store.h"
 
-enum { HEIGHT_MAX = 20 };
+enum { HEIGHT_MAX = 20, RECENT_MAX = 512 };
+
+/* The first 16 bytes of a key, filled up with zeros. They decide most comparisons. */
+struct front {
+    uint64_t high, low;
+};
 
 struct node {
     struct bytes key;    /* owned, behind next[] */
     struct bytes value;  /* owned */
     struct node *before; /* on the bottom level; NULL: the first */
     uint32_t height;
-    uint64_t front; /* key_front: decides most comparisons */
+    struct front front;
     struct node *next[];
 };
 
 struct store_mem {
     struct store store;
     struct rng rng;
-    struct node *head; /* no key, full height */
+    struct node *head;               /* no key, full height */
+    uint32_t height;                 /* no other node has been higher */
+    struct node *recent[RECENT_MAX]; /* by the key's hash: most reads and writes repeat a key */
     /* What the last read returned. */
     struct buf held;
     struct store_row *rows;
     uint32_t rows_cap;
 };
 
-/* The first eight bytes as a number, filled up with zeros. */
-static uint64_t key_front(struct bytes key)
+static struct front key_front(struct bytes key)
 {
-    uint8_t front[sizeof(uint64_t)] = {0};
-    if (key.len >= sizeof(front))
-        return be64_decode(key.at);
-    if (key.len > 0)
-        memcpy(front, key.at, key.len);
-    return be64_decode(front);
+    uint8_t filled[sizeof(struct front)] = {0};
+    const uint8_t *at = key.len < sizeof(filled) ? filled : key.at;
+    if (key.len > 0 && at == filled)
+        memcpy(filled, key.at, key.len);
+    return (struct front){be64_decode(at), be64_decode(at + sizeof(uint64_t))};
 }
 
-static inline bool is_below(const struct node *node, uint64_t front, struct bytes key)
+static inline bool is_below(const struct node *node, struct front front, struct bytes key)
 {
-    return node->front != front ? node->front < front : bytes_compare(node->key, key) < 0;
+    if (node->front.high != front.high)
+        return node->front.high < front.high;
+    return node->front.low != front.low ? node->front.low < front.low
+                                        : bytes_compare(node->key, key) < 0;
 }
 
 static struct node *node_new(struct bytes key, uint32_t height)
@@ -81,8 +90,8 @@ static struct node *seek(struct store_mem *mem, struct bytes key, struct node *r
 {
     struct node *at = mem->head;
     const struct node *above = NULL; /* known not to be below the key */
-    uint64_t front = key_front(key);
-    for (uint32_t level = HEIGHT_MAX; level-- > 0;) {
+    struct front front = key_front(key);
+    for (uint32_t level = mem->height; level-- > 0;) {
         while (at->next[level] != above && is_below(at->next[level], front, key))
             at = at->next[level];
         above = at->next[level];
@@ -90,6 +99,21 @@ static struct node *seek(struct store_mem *mem, struct bytes key, struct node *r
             ret_path[level] = at;
     }
     return at->next[0];
+}
+
+static struct node **recent_slot(struct store_mem *mem, struct bytes key)
+{
+    return &mem->recent[XXH3_64bits(key.at, key.len) % RECENT_MAX];
+}
+
+/* NULL: the key is absent, and ret_path is as seek leaves it. */
+static struct node *find(struct store_mem *mem, struct bytes key, struct node *ret_path[HEIGHT_MAX])
+{
+    struct node **slot = recent_slot(mem, key);
+    if (*slot && bytes_equal((*slot)->key, key))
+        return *slot;
+    struct node *node = seek(mem, key, ret_path);
+    return node && bytes_equal(node->key, key) ? *slot = node : NULL;
 }
 
 static uint32_t draw_height(struct store_mem *mem)
@@ -106,10 +130,12 @@ static uint32_t draw_height(struct store_mem *mem)
 static void put(struct store_mem *mem, struct bytes key, struct bytes value)
 {
     struct node *path[HEIGHT_MAX];
-    struct node *node = seek(mem, key, path);
-    if (!node || !bytes_equal(node->key, key)) {
-        struct node *after = node;
+    struct node *node = find(mem, key, path);
+    if (!node) {
+        struct node *after = path[0]->next[0];
         node = node_new(key, draw_height(mem));
+        while (mem->height < node->height)
+            path[mem->height++] = mem->head;
         for (uint32_t level = 0; level < node->height; level++) {
             node->next[level] = path[level]->next[level];
             path[level]->next[level] = node;
@@ -131,6 +157,7 @@ static void remove_key(struct store_mem *mem, struct bytes key)
         path[level]->next[level] = node->next[level];
     if (node->next[0])
         node->next[0]->before = node->before;
+    *recent_slot(mem, key) = NULL;
     node_free(node);
 }
 
@@ -180,7 +207,7 @@ static struct node *last_below(struct store_mem *mem, struct bytes end)
     return path[0] == mem->head ? NULL : path[0];
 }
 
-static bool in_range(const struct node *node, const struct store_read *read, uint64_t front)
+static bool in_range(const struct node *node, const struct store_read *read, struct front front)
 {
     if (!node)
         return false;
@@ -195,15 +222,15 @@ static enum store_outcome mem_read(struct store *store, const struct store_read 
     uint32_t count = 0;
     bool more = false;
     if (!read->range) {
-        struct node *node = seek(mem, read->begin, NULL);
-        if (node && bytes_equal(node->key, read->begin))
+        struct node *node = find(mem, read->begin, NULL);
+        if (node)
             hold(mem, count++, node);
     } else {
         check(read->rows_max > 0);
         check(read->bytes_max > 0);
         struct node *node =
             read->reverse ? last_below(mem, read->end) : seek(mem, read->begin, NULL);
-        uint64_t front = key_front(read->reverse ? read->begin : read->end);
+        struct front front = key_front(read->reverse ? read->begin : read->end);
         while (in_range(node, read, front)) {
             if (count == read->rows_max || mem->held.len >= read->bytes_max) {
                 more = true;
@@ -244,6 +271,7 @@ struct store *store_mem_new(void)
     mem->store.ops = &mem_ops;
     rng_init(&mem->rng, 1);
     mem->head = node_new(BYTES_NONE, HEIGHT_MAX);
+    mem->height = 1;
     buf_init(&mem->held);
     return &mem->store;
 }

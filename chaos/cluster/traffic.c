@@ -57,9 +57,8 @@ struct traffic *traffic_new(uint32_t region_count, uint64_t now_ns, uint64_t wal
     return traffic;
 }
 
-void traffic_clear(struct traffic *traffic)
+static void free_tables(struct traffic *traffic)
 {
-    traffic->first_ns = UINT64_MAX;
     for (uint32_t i = 0; i < traffic->region_count; i++) {
         struct heard_table *table = traffic->regions[i].tables, *next;
         HASH_CLEAR(hh, traffic->regions[i].tables);
@@ -67,14 +66,20 @@ void traffic_clear(struct traffic *traffic)
             next = table->hh.next;
             free(table);
         }
-        memset(&traffic->regions[i], 0, sizeof(traffic->regions[i]));
     }
+}
+
+void traffic_clear(struct traffic *traffic)
+{
+    free_tables(traffic);
+    traffic->first_ns = UINT64_MAX;
+    memset(traffic->regions, 0, traffic->region_count * sizeof(*traffic->regions));
 }
 
 void traffic_free(struct traffic *traffic)
 {
     if (traffic != NULL)
-        traffic_clear(traffic);
+        free_tables(traffic);
     free(traffic);
 }
 

@@ -20,7 +20,7 @@ static const char *const how_names[] = {"cut", "blackhole", "refuse", "reset"};
 
 void faults_init(struct faults *faults, uint64_t seed)
 {
-    *faults = (struct faults){.count = 0};
+    faults->count = faults->ended_count = faults->standing_count = 0; /* the rules are large */
     rng_init(&faults->rng, seed);
 }
 

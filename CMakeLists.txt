@@ -39,7 +39,7 @@ endif()
 if(TIDEMARK_TESTS AND NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_C_FLAGS MATCHES "-flto")
   find_program(LLD ld.lld) # links the hundreds of test programs several times as fast
   if(LLD)
-    add_link_options(-fuse-ld=lld LINKER:--threads=1) # the links run side by side
+    add_link_options(-fuse-ld=lld LINKER:--threads=1,-O0) # the links run side by side
   endif()
 endif()
 if(TIDEMARK_FUZZ) # what libFuzzer needs at least; other programs run with these counters at nearly full speed
@@ -56,6 +56,7 @@ elseif(TIDEMARK_PROFILE)
 endif()
 add_compile_options(${profile_options})
 add_link_options(${profile_options})
+set(CMAKE_C_ARCHIVE_FINISH "") # ar has written the index already
 include_directories(${CMAKE_SOURCE_DIR})
 add_compile_definitions(_GNU_SOURCE TIDEMARK_VERSION="${PROJECT_VERSION}")
 
@@ -118,6 +119,7 @@ function(tm_library name)
     target_compile_options(${name} PRIVATE -O0)
     list(FILTER sources INCLUDE REGEX "^region/api/json/") # these read every byte of every request
     set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O1)
+    set_property(SOURCE ${sources} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
   endif()
   target_include_directories(${name} SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/proto)
   foreach(link ${ARG_LINKS})
@@ -209,6 +211,9 @@ endif()
 add_dependencies(tidemark tidemark-disk)
 
 include(chaos/package/install.cmake)
+if(TIDEMARK_TESTS)
+  include(tests/speed.cmake)
+endif()
 
 enable_testing()
 include(tests/live/tests.cmake OPTIONAL) # a container or an sdist is built without tests/

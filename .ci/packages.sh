@@ -11,11 +11,12 @@ build_packages=(gcc cmake ninja-build pkg-config protobuf-c-compiler "${library_
 postgresql_packages=(libpq-dev libpq5)
 deb_packages=(dpkg-dev file)
 portable_packages=(libsnappy-dev libstdc++-12-dev)
-check_build_packages=(libcmocka-dev lld binutils python3 util-linux "${postgresql_packages[@]}")
+check_build_packages=(libcmocka-dev lld binutils python3 util-linux "${postgresql_packages[@]}"
+    "${portable_packages[@]}")
 check_packages=(python3-yaml python3-boto3 python3-grpcio protobuf-compiler python3-protobuf awscli curl
     ca-certificates git procps iproute2 strace chromium chromium-sandbox systemd parallel python3-jsonschema)
 deep_build_packages=(clang libclang-rt-14-dev)
-deep_packages=(spin clang-format clang-tidy flake8 mypy shellcheck golang-go
+deep_packages=(spin tcc clang-format clang-tidy flake8 mypy shellcheck golang-go
     golang-github-aws-aws-sdk-go-v2-dev python3-pytest python3-pytest-xdist python3-pip python3-venv postgresql-15
     pgbouncer openjdk-17-jdk-headless)
 bench_packages=(wrk nghttp2-client nginx-light python3 util-linux)

@@ -94,7 +94,9 @@ foreach(path ${unit_tests})
   set_tests_properties(${folder}/${stem} PROPERTIES LABELS unit TIMEOUT 300
     ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
   add_to_room(${room} ${target} ${folder}/${stem} tests/unit/${path})
+  list(APPEND unit_targets ${target})
 endforeach()
+share_headers(<jansson.h> <setjmp.h> <stdarg.h> <stddef.h> <cmocka.h> IN tests.lib ${unit_targets})
 
 # qemu-user refuses PR_SET_CHILD_SUBREAPER, without which a program's orphans cannot be ended.
 if(CMAKE_CROSSCOMPILING_EMULATOR)

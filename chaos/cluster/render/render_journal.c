@@ -12,7 +12,7 @@ enum { CELL_BYTES_MAX = 1024, PADDED_MAX = 60 };
 static const char *const headings[] = {"START", "TOOK", "REGION", "OPERATION",
                                        "TABLE", "KEY",  "RESULT", "UNIT OR TRACE"};
 
-struct table {
+struct listing {
     uint64_t began_ms;
     struct buf rows; /* cells that end with a tab; a row ends with a newline, and so does a gap */
     size_t widths[array_len(headings)];
@@ -26,7 +26,7 @@ static size_t count_letters(struct bytes text)
     return count;
 }
 
-static void add_row(struct table *table, const char *const cells[array_len(headings)])
+static void add_row(struct listing *table, const char *const cells[array_len(headings)])
 {
     struct buf *rows = &table->rows;
     for (size_t i = 0; i < array_len(headings); i++) {
@@ -39,7 +39,7 @@ static void add_row(struct table *table, const char *const cells[array_len(headi
     }
 }
 
-static void write_rows(struct table *table, struct buf *to)
+static void write_rows(struct listing *table, struct buf *to)
 {
     const char *at = buf_text(&table->rows);
     for (size_t column = 0, len; *at != 0; at += len + 1) {
@@ -97,7 +97,7 @@ static void write_result(const json_t *line, const struct subject *subject, stru
     buf_append_text(to, why != NULL ? why : "ok");
 }
 
-static void add_line(struct table *table, const json_t *string)
+static void add_line(struct listing *table, const json_t *string)
 {
     json_t *line cleanup(json_release) =
         json_loads(json_string_value(string), JSON_ALLOW_NUL, NULL);
@@ -131,7 +131,7 @@ static void add_line(struct table *table, const json_t *string)
 
 void render_journal(json_t *page, bool first, struct buf *to)
 {
-    struct table table = {.began_ms = json_get_whole(page, "began_ms")};
+    struct listing table = {.began_ms = json_get_whole(page, "began_ms")};
     if (first)
         add_row(&table, headings);
     json_each(line, json_object_get(page, "lines"))

@@ -124,7 +124,7 @@ static void write_item_or_key(struct decoder *decoder, struct dax_reader *from,
 /* ---- Options ---- */
 
 enum { PROJECTION = 0, CONSISTENT = 2, CAPACITY, RETURNS = 7, START = 9, INDEX = 11, SELECT = 15 };
-enum { SELECT_ALL = 1, WORDS_MAX = 6 };
+enum { WIRE_SELECT_ALL = 1, WORDS_MAX = 6 };
 static const struct option {
     const char *member;
     enum { OWN, EXPRESSION, FLAG, INTEGER, TEXT, WORD } form;
@@ -208,7 +208,7 @@ static void decode_options(struct decoder *decoder, struct dax_target *target)
     }
     request->indexed = given[INDEX].rest.len > 0;
     if (!request->frame.javascript) /* Go's client sends this for a program that has set none */
-        dax_take_if(&given[SELECT], SELECT_ALL);
+        dax_take_if(&given[SELECT], WIRE_SELECT_ALL);
     for (size_t key = 0; key < array_len(options); key++) {
         struct dax_reader *value = &given[key];
         if (value->rest.len == 0)

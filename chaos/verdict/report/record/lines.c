@@ -93,7 +93,7 @@ static void regions_write(const struct lines *lines, uint64_t regions, struct bu
     buf_append_u8(to, ']');
 }
 
-static void value_write(const struct lines *lines, const struct line_field *field, const void *at,
+static void write_value(const struct lines *lines, const struct line_field *field, const void *at,
                         uint64_t number, struct buf *to)
 {
     switch (field->type) {
@@ -142,7 +142,7 @@ void line_write(const struct lines *lines, const struct line_field *fields, cons
         buf_append_text(to, first ? "\"" : ",\"");
         buf_append_text(to, field->key);
         buf_append_text(to, "\":");
-        value_write(lines, field, at, number, to);
+        write_value(lines, field, at, number, to);
         first = false;
     }
 }
@@ -235,7 +235,7 @@ static bool text_read(const struct lines *lines, const json_t *json, const char 
 }
 
 /* A text goes to `at`, and any other value to `ret`. */
-static bool value_read(const struct lines *lines, const struct line_field *field,
+static bool read_value(const struct lines *lines, const struct line_field *field,
                        const json_t *json, void *at, uint64_t *ret)
 {
     switch (field->type) {
@@ -273,7 +273,7 @@ bool line_read(const struct lines *lines, const struct line_field *fields, json_
         uint64_t number = field->none;
         if (json == NULL && field->required)
             return text_fail(why, "%s: is missing", field->key);
-        if (json != NULL && !value_read(lines, field, json, at, &number)) {
+        if (json != NULL && !read_value(lines, field, json, at, &number)) {
             buf_printf(why, "%s: expected %s", field->key, types[field->type].expected);
             for (uint32_t i = 0; field->type == LINE_NAME && field->names[i] != NULL && i < 16; i++)
                 buf_printf(why, "%s%s", i == 0 ? ": " : ", ", field->names[i]);

@@ -6,7 +6,7 @@
 #
 #   tests/model/run.sh [--quick] [NAME...]    --quick: smaller bounds, under a minute of one core; NAME: only these
 #
-# The last line is `model: N passed, N failed, N skipped`; without spin or gcc the status is 77.
+# The last line is `model: N passed, N failed, N skipped`; without spin or a compiler the status is 77.
 set -uo pipefail
 export LC_ALL=C
 model=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)/strong.pml
@@ -18,7 +18,9 @@ for argument; do
     *) only+=("$argument") ;;
     esac
 done
-for tool in spin gcc; do
+cc=gcc
+[[ ! $quick ]] || cc=tcc # within the small bounds, gcc would take longer than the searches
+for tool in spin gcc $cc; do
     command -v $tool >/dev/null || { echo "model: skipped: $tool is not installed" && exit 77; }
 done
 work=$(mktemp -d) || exit 2
@@ -37,7 +39,7 @@ search() { # search COMPILER-OPTIONS DEFINE...
         grep -q 'if (ssize <= 32)' pan.c || { echo "this spin hashes otherwise" && return 1; }
         sed -i 's/if (ssize <= 32)/if (0)/' pan.c
     fi
-    gcc -w $compiler -DSAFETY -DNOREDUCE -DMEMLIM=2000 -o pan pan.c >gcc.out 2>&1 || { cat gcc.out && return 1; }
+    $cc -w $compiler -DSAFETY -DNOREDUCE -DMEMLIM=2000 -o pan pan.c >cc.out 2>&1 || { cat cc.out && return 1; }
     timeout 840 ./pan -m10000 ${bits:-} >pan.out 2>&1 || echo "stopped: $?"
 }
 

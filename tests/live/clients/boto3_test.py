@@ -7,6 +7,7 @@ import os
 import time
 
 from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ClusterTest, main, wait_until
+from lib.sessions import new_session
 
 try:
     import boto3
@@ -39,8 +40,8 @@ def index(name, *key, **projection):
 class Boto3(ClusterTest):
     def resource(self, region):
         # The door tells Regions apart by what the client signs, as AWS's endpoints would by name.
-        return boto3.session.Session().resource("dynamodb", region_name=region,
-                                                endpoint_url=self.cluster.endpoint())
+        return new_session().resource("dynamodb", region_name=region,
+                                      endpoint_url=self.cluster.endpoint())
 
     def dynamodb(self, region=USA):
         return self.resource(region).meta.client

@@ -17,6 +17,7 @@ import unittest
 from clients import aws_cli_test  # not its class: that would be run here, too
 from clients.boto3_test import boto3
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, USA, ClusterTest, item, main
+from lib.sessions import new_session
 
 HERE = os.path.join(PROGRAMS, "js")
 
@@ -73,8 +74,8 @@ class Serving(ClusterTest):
 
     def dynamodb(self, region):
         os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
-        return boto3.session.Session().client("dynamodb", region_name=region,
-                                              endpoint_url=self.cluster.endpoint())
+        return new_session().client("dynamodb", region_name=region,
+                                    endpoint_url=self.cluster.endpoint())
 
     @unittest.skipUnless(boto3, "boto3 is not installed (python3-boto3)")
     def test_boto3_reads_and_writes(self):

@@ -8,6 +8,7 @@ import json
 import os
 
 from lib.cluster import EUROPE, USA, Client, ClusterTest, authorization, item, main, wait_until
+from lib.sessions import new_session
 
 try:
     import boto3
@@ -30,8 +31,8 @@ class ApiTest(ClusterTest):
     def dynamodb(self, region=USA):
         if not boto3:
             self.skipTest("boto3 is not installed (python3-boto3)")
-        return boto3.session.Session().client("dynamodb", region_name=region,
-                                              endpoint_url=self.cluster.endpoint())
+        return new_session().client("dynamodb", region_name=region,
+                                    endpoint_url=self.cluster.endpoint())
 
     def told(self, function, **members):
         with self.assertRaises(ClientError) as caught:
@@ -60,7 +61,7 @@ class Api(ApiTest):
         self.client().put(self.table, pk="p", s="é𝄞")
         if not boto3:
             self.skipTest("boto3 is not installed (python3-boto3)")
-        table = boto3.session.Session().resource(
+        table = new_session().resource(
             "dynamodb", region_name=USA, endpoint_url=self.cluster.endpoint()).Table(self.table)
         for size, count in ((3, 1), (6, 0)):
             self.assertEqual(table.scan(FilterExpression=Attr("s").size().eq(size))["Count"], count)

@@ -17,6 +17,7 @@ from pathlib import Path
 
 from clients.boto3_test import boto3, definitions, keys
 from lib.cluster import EUROPE, USA, ClusterTest, main, wait_until
+from lib.sessions import new_session
 
 ITEMS = int(os.environ.get("TIDEMARK_EXPORT_ITEMS", "600"))
 SCHEMA = {"AttributeDefinitions": definitions(pk="S", sk="N"), "KeySchema": keys("pk", "sk"),
@@ -60,7 +61,7 @@ class Exports(ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        session = boto3.session.Session()
+        session = new_session()
         cls.usa, cls.europe = (session.client("dynamodb", region_name=region, endpoint_url=cls.cluster.endpoint())
                                for region in cls.regions)
         cls.bucket = Path(cls.cluster.data, "regions", "s3", "bucket")

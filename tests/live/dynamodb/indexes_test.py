@@ -11,6 +11,7 @@ import threading
 import unittest
 
 from lib.cluster import EUROPE, USA, Cluster, ClusterTest, main, wait_until
+from lib.sessions import new_session
 
 try:
     import boto3
@@ -38,7 +39,7 @@ def gsi(name, *names, projection="ALL"):
 
 
 def resource(cluster, region):
-    return boto3.session.Session().resource(
+    return new_session().resource(
         "dynamodb", region_name=region, endpoint_url=cluster.endpoint(region),
         config=Config(retries={"total_max_attempts": 1}, connect_timeout=5, read_timeout=30))
 

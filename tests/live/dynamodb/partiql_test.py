@@ -4,11 +4,11 @@
 
 import os
 
-import boto3
 from botocore.config import Config
 from botocore.exceptions import ClientError
 
 from lib.cluster import EUROPE, USA, ClusterTest, item, main, value
+from lib.sessions import new_session
 
 os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 
@@ -17,7 +17,7 @@ class Boto3(ClusterTest):
     @classmethod
     def setUpClass(cls):
         super().setUpClass()
-        session, once = boto3.session.Session(), Config(retries={"total_max_attempts": 1})
+        session, once = new_session(), Config(retries={"total_max_attempts": 1})
         cls.usa, cls.europe = (session.client("dynamodb", region_name=region, endpoint_url=cls.cluster.endpoint(),
                                               config=once) for region in (USA, EUROPE))
 

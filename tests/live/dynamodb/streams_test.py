@@ -11,6 +11,7 @@ import time
 import unittest
 
 from lib.cluster import EUROPE, REGIONS, USA, ApiError, ClusterTest, Unknown, item, main, wait_until
+from lib.sessions import new_session
 
 try:
     import boto3
@@ -89,7 +90,7 @@ class Consumer:
 class StreamsTest(ClusterTest):
     def streams(self, region=USA):
         # The front door tells Regions apart by what the client signs, as AWS's endpoints would by name.
-        return boto3.session.Session().client(
+        return new_session().client(
             "dynamodbstreams", region_name=region, endpoint_url=self.cluster.endpoint(),
             config=Config(retries={"total_max_attempts": 1}, connect_timeout=5, read_timeout=20))
 

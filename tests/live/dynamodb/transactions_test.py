@@ -10,6 +10,7 @@ import unittest
 
 from clients import aws_cli_test
 from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ClusterTest, item, main, wait_until
+from lib.sessions import new_session
 
 try:
     import boto3
@@ -40,8 +41,8 @@ class Transactions(ClusterTest):
 @unittest.skipUnless(boto3, "boto3 is not installed (python3-boto3)")
 class Boto3(Transactions):
     def dynamodb(self, region=USA):
-        return boto3.session.Session().client("dynamodb", region_name=region, endpoint_url=self.cluster.endpoint(),
-                                              config=Config(retries={"total_max_attempts": 1}))
+        return new_session().client("dynamodb", region_name=region, endpoint_url=self.cluster.endpoint(),
+                                    config=Config(retries={"total_max_attempts": 1}))
 
     def cancelled(self, function, **members):
         """The codes of the reasons."""

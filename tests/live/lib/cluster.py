@@ -184,9 +184,10 @@ def item(**attributes):
     return {name: value(plain) for name, plain in attributes.items()}
 
 
-def wait_until(what, condition, deadline=None, poll=0.02):
-    """The first true result of condition, which may also raise ApiError, Unknown or AssertionError."""
-    end = time.monotonic() + (deadline or DEADLINE)
+def wait_until(what, condition, deadline=None, poll=None):
+    """The first true result of condition, which may also raise ApiError, Unknown or AssertionError.
+    Without `poll`, the pauses grow with the wait."""
+    began = time.monotonic()
     trouble = None
     while True:
         try:
@@ -196,10 +197,10 @@ def wait_until(what, condition, deadline=None, poll=0.02):
             trouble = None
         except (ApiError, Unknown, AssertionError) as error:
             trouble = error
-        if time.monotonic() > end:
+        if (waited := time.monotonic() - began) > (deadline or DEADLINE):
             raise AssertionError(f"Waited {deadline or DEADLINE:g} s in vain: {what}" +
                                  (f" (last: {trouble})" if trouble else ""))
-        time.sleep(poll)
+        time.sleep(min(0.02 + waited / 10, 0.1) if poll is None else poll)
 
 
 class Cluster:
@@ -342,21 +343,24 @@ class Cluster:
         assert done.returncode == status, f"tidemark {arguments}: {done}"
         return json.loads(done.stdout) if "--json" in arguments else done.stdout
 
-    def status(self):
-        """As `tidemark status --json`. Tests poll it, and a sanitized command takes 50 ms to start and end."""
+    def _ask_control(self, method, path):
+        """In place of the most frequent commands. A sanitized command takes 30 ms to start and end."""
         with contextlib.closing(Client(None, self.control_port)) as control:
-            status, _, content = control.http("GET", "/v1/status")
+            status, _, content = control.http(method, path)
         assert status == 200, content
         return json.loads(content)
+
+    def status(self):
+        return self._ask_control("GET", "/v1/status")
 
     def conflicts(self):
         return self.command("conflicts", "--json")
 
     def cut(self, a, b):
-        self.command("link", "cut", a, b)
+        self._ask_control("POST", f"/v1/links/{a}/{b}/cut")
 
     def heal(self, a, b):
-        self.command("link", "heal", a, b)
+        self._ask_control("POST", f"/v1/links/{a}/{b}/heal")
 
     def cut_both(self, a, b):
         self.cut(a, b)
@@ -461,12 +465,8 @@ class ClusterTest(unittest.TestCase):
         self.addCleanup(self._heal)
 
     def _heal(self):
-        """By the control API: a sanitized `tidemark link heal` for each link takes longer than most tests."""
-        control = Client(None, self.cluster.control_port)
         for a, b in itertools.permutations(self.regions, 2):
-            status, _, content = control.http("POST", f"/v1/links/{a}/{b}/heal")
-            assert status == 200, content
-        control.close()
+            self.cluster.heal(a, b)
 
     def client(self, region=USA, **options):
         return self.cluster.client(region, **options)

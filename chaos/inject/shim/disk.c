@@ -42,7 +42,7 @@ __attribute__((constructor)) static void begin(void)
     if (fd < 0)
         return;
     void *at = (void *)syscall(SYS_mmap, NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED,
-                               fd, 0);
+                               fd, (off_t)0); /* syscall reads 64 bits of each argument */
     syscall(SYS_close, fd);
     if (at == MAP_FAILED)
         return;

@@ -1,6 +1,7 @@
 # A unit test is tests/unit/<folder>/<module>_test.c, and <folder> is that of the code under test. Its name in ctest is
-# that path from <folder> on, and its target has dots for the slashes. It links the library of its folder, and those of
-# the headers that it includes.
+# that path from <folder> on. It links the library of its folder, and those of the headers that it includes.
+# A link takes as long as a compile, so the tests of a folder share a program: the target unit.<folder>, with dots for
+# the slashes. Each test is a symbolic link to that program, and runs in a process of its own.
 
 # Appends to `libraries` those that a test's file needs, also through the headers of tests/lib/ that it includes.
 function(find_libraries file)
@@ -76,6 +77,7 @@ foreach(source ${helpers})
   target_link_libraries(${target} PUBLIC ${libraries} ${CMOCKA})
 endforeach()
 
+set(linked_alone net/lookup_test) # it replaces getaddrinfo
 file(GLOB_RECURSE unit_tests CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/unit unit/*)
 foreach(path ${unit_tests})
   get_filename_component(folder ${path} DIRECTORY)
@@ -84,19 +86,35 @@ foreach(path ${unit_tests})
   if(NOT room OR NOT path MATCHES "_test\\.c$")
     message(FATAL_ERROR "tests/unit/${path}: a unit test is <folder of the code>/<module>_test.c")
   endif()
-  string(REPLACE / . target ${folder}/${stem})
+  string(REPLACE / . target unit/${folder})
+  if(${folder}/${stem} IN_LIST linked_alone)
+    string(APPEND target .${stem})
+  endif()
+  if(NOT TARGET ${target})
+    file(GENERATE OUTPUT ${target}.c INPUT ${CMAKE_CURRENT_SOURCE_DIR}/unit_main.c.in TARGET ${target})
+    add_executable(${target} ${CMAKE_CURRENT_BINARY_DIR}/${target}.c)
+    set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY unit/${folder})
+    target_compile_options(${target} PRIVATE -Wno-missing-prototypes) # of each renamed main
+    list(APPEND unit_targets ${target})
+  endif()
+  set(program ${CMAKE_CURRENT_BINARY_DIR}/unit/${folder}/${stem})
+  file(MAKE_DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/unit/${folder})
+  file(CREATE_LINK ${target} ${program} SYMBOLIC)
   set(libraries ${room})
   find_libraries(tests/unit/${path})
-  add_executable(${target} unit/${path})
-  set_target_properties(${target} PROPERTIES OUTPUT_NAME ${stem} RUNTIME_OUTPUT_DIRECTORY unit/${folder})
+  target_sources(${target} PRIVATE unit/${path})
+  set_property(SOURCE unit/${path} PROPERTY COMPILE_DEFINITIONS main=${stem}_main)
+  set_property(TARGET ${target} APPEND_STRING PROPERTY TESTS "X(${stem})")
   target_link_libraries(${target} ${libraries} ${CMOCKA})
-  add_test(NAME ${folder}/${stem} COMMAND ${target} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  add_test(NAME ${folder}/${stem} COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} ${program}
+           WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set_tests_properties(${folder}/${stem} PROPERTIES LABELS unit TIMEOUT 300
     ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
   add_to_room(${room} ${target} ${folder}/${stem} tests/unit/${path})
-  list(APPEND unit_targets ${target})
 endforeach()
-share_headers(<jansson.h> <setjmp.h> <stdarg.h> <stddef.h> <cmocka.h> IN tests.lib ${unit_targets})
+if(CMAKE_C_COMPILER_ID STREQUAL "Clang") # gcc refuses a precompiled header once main is renamed
+  share_headers(<jansson.h> <setjmp.h> <stdarg.h> <stddef.h> <cmocka.h> IN tests.lib ${unit_targets})
+endif()
 
 # qemu-user refuses PR_SET_CHILD_SUBREAPER, without which a program's orphans cannot be ended.
 if(CMAKE_CROSSCOMPILING_EMULATOR)
@@ -104,8 +122,8 @@ if(CMAKE_CROSSCOMPILING_EMULATOR)
 endif()
 
 # These start the real programs, so they run among the live tests.
+add_dependencies(unit.chaos.inject tidemark-region tidemark-witness tidemark-disk)
 foreach(stem cluster_test disks_test door_test leaders_test outage_test settings_test)
-  add_dependencies(chaos.inject.${stem} tidemark-region tidemark-witness tidemark-disk)
   set_tests_properties(chaos/inject/${stem} PROPERTIES LABELS "live;features;asan;room_inject")
 endforeach()
 

@@ -12,9 +12,12 @@ set(here ${CMAKE_CURRENT_SOURCE_DIR})
 set(live ${PYTHON3} ${here}/live)
 
 # Unit tests with more random cases.
-long_run(partiql TIDEMARK_PARTIQL_SEEDS=300 $<TARGET_FILE:region.api.partiql_pairs_test>)
-long_run(tenants TIDEMARK_REQUESTS=10000 $<TARGET_FILE:region.api.policy.tenants_test>)
-long_run(access-rows TIDEMARK_ACCESS_ROWS=50000 $<TARGET_FILE:chaos.tables.access.region_test>)
+long_run(partiql TIDEMARK_PARTIQL_SEEDS=300 $<TARGET_FILE_DIR:unit.region.api>/partiql_pairs_test)
+add_dependencies(partiql unit.region.api)
+long_run(tenants TIDEMARK_REQUESTS=10000 $<TARGET_FILE_DIR:unit.region.api.policy>/tenants_test)
+add_dependencies(tenants unit.region.api.policy)
+long_run(access-rows TIDEMARK_ACCESS_ROWS=50000 $<TARGET_FILE_DIR:unit.chaos.tables.access>/region_test)
+add_dependencies(access-rows unit.chaos.tables.access)
 
 # Killed Regions and lost machines, under load.
 long_run(ranges TIDEMARK_RANGES_FULL=1 ${live}/dynamodb/ranges_test.py)

@@ -41,8 +41,9 @@ foreach(target ${targets})
 endforeach()
 
 # Parsing these headers takes a fifth of the time of a file in the harness.
-foreach(target cluster control run inject cli)
-  target_precompile_headers(${target} PRIVATE <argp.h> <inttypes.h> <jansson.h> <stdio.h> <stdlib.h> <string.h> <uv.h>)
+foreach(target cluster aws control run inject cli)
+  target_precompile_headers(${target} PRIVATE <argp.h> <inttypes.h> <jansson.h> <stdio.h> <stdlib.h> <string.h>
+                            <chaos/cluster/cluster.h>)
 endforeach()
 
 # Each function gets a section of its own. --unique keeps apart static functions of one name.

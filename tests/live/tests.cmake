@@ -58,6 +58,8 @@ live_test(aws/alarms_slow 20 release RUN aws/alarms Slow)
 live_test(aws/scaling 3 features asan RUN aws/scaling Scaling)
 live_test(aws/scaling_slow 25 asan RUN aws/scaling Slow)
 live_test(harness/stacks_runs 40 asan)
+live_test(replication/accounts 40 features asan)
+live_test(replication/released_data 30 features asan)
 live_test(replication/strong_rounds 30 features asan)
 live_test(aws/kms 4 features asan RUN aws/kms Keys)
 live_test(aws/kms_long 20 asan RUN aws/kms Long)
@@ -93,7 +95,8 @@ foreach(name clients/libraries dynamodb/door_crowds dynamodb/ranges dynamodb/rea
         harness/console_users harness/openapi_answers harness/table_files replication/conflict_ledger
         replication/homes replication/machines verdicts/checkpoints verdicts/drill verdicts/failover_outages
         verdicts/late_requests verdicts/lost_list verdicts/report_files verdicts/table_histories
-        dynamodb/transaction_kills faults/request_faults harness/console_report harness/waits verdicts/report_notes)
+        dynamodb/transaction_kills faults/request_faults harness/console_report harness/waits verdicts/report_notes
+        harness/stacks_ledger replication/home_modes verdicts/known_losses)
   live_test(${name} 20 asan)
 endforeach()
 

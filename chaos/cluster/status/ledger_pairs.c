@@ -72,7 +72,7 @@ static int pair_order(const void *a, const void *b)
     return order != 0 ? order : strcmp(x->key, y->key);
 }
 
-/* The journal lacks the writes of an earlier start, so no checker misses one. */
+/* The journal lacks the writes of an earlier start, so the checkers cannot see this loss. */
 static bool overwrites_earlier(const struct final_conflict *row, const struct outcome *outcome)
 {
     return outcome->resumed && !outcome->recent && !(row->loser_deleted && row->winner_deleted) &&

@@ -209,7 +209,7 @@ static void note_initial(struct replica_history *replicas, struct replica_table 
         vv_join(&table->initial[i], &copy->logs[i].known);
 }
 
-/* A process in the same epoch as the one before it has all that one's writes. */
+/* A process in the same epoch as the one before it is taken to have the same store. */
 static void follow_initial(const struct replica_table *table, struct replica_copy *copy)
 {
     const struct replica_copy *before = copy->before;

@@ -120,6 +120,7 @@
     PLANT(HORIZON_FLOATS, "horizon-floats")           /* an empty shard's iterator has no place */ \
     PLANT(CUT_IN_OPEN_SHARD, "cut-in-open-shard")     /* a cut changes the open generation */      \
     PLANT(CUT_KEY_TWICE, "cut-key-twice")             /* the key of a cut is in both shards */     \
+    PLANT(CUT_KEY_SKIPPED, "cut-key-skipped")         /* the key of a cut is in no shard */        \
     PLANT(GAP_UNTOLD, "gap-untold") /* readers pass records that a snapshot lacked */              \
     PLANT(TTL_UNSEEN, "ttl-unseen") /* TTL deletes what the index says, unseen */                  \
     PLANT(TRANSACTION_HALVES, "transaction-halves") /* one batch for each partition */             \

@@ -53,6 +53,8 @@ static bool is_of_shard(const struct request *request, struct bytes key)
     if (planted(PLANT_CUT_KEY_TWICE) && bytes_equal(key, range_first_key(partition, ordinal)) &&
         range_ordinal(partition, ordinal, key) == shard->ordinal)
         return true;
+    if (planted(PLANT_CUT_KEY_SKIPPED) && bytes_equal(key, range_first_key(partition, ordinal)))
+        return false;
     return ordinal == shard->ordinal;
 }
 

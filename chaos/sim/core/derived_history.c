@@ -308,6 +308,41 @@ static const char *judge_meta(struct judge *judge, const struct derived_row *row
     return NULL;
 }
 
+/* The first shard of a stream has no row. The stream's row says where it begins. */
+static uint64_t first_of_stream(struct bytes value, uint32_t partition)
+{
+    uint16_t format_and_view;
+    uint64_t off_ms, count, first = 0, last;
+    bool whole = bytes_take_be16(&value, &format_and_view) && bytes_take_varint(&value, &off_ms) &&
+                 bytes_take_varint(&value, &count);
+    for (uint32_t i = 0; whole && i <= partition; i++)
+        whole = bytes_take_varint(&value, &first) && bytes_take_varint(&value, &last);
+    check(whole);
+    return first;
+}
+
+/* A cut between key ranges holds for the shards that begin at its `since` or later. Readers may
+ * know each shard that is in the store, so the cut must lie behind the last one. */
+static const char *judge_cut(struct derived_batch *batch, const struct derived_row *row)
+{
+    struct sim_row_key key = sim_store_parse_key(row->key);
+    struct bytes value = row->new;
+    uint16_t format_and_cause;
+    uint64_t since;
+    if (!key.whole || !bytes_take_be16(&value, &format_and_cause) ||
+        !bytes_take_varint(&value, &since))
+        return "a cut cannot be read";
+    struct buf begin cleanup(buf_deinit) = {0}, end cleanup(buf_deinit) = {0};
+    struct store_rows shards =
+        derived_range(batch, keyspace_shard(&begin, key.table, key.partition, since),
+                      keyspace_shard(&end, key.table, key.partition, UINT64_MAX));
+    struct store_rows streams = derived_table_rows(batch, KEYSPACE_STREAM, key.table);
+    bool changes = shards.count > 0;
+    for (uint32_t i = 0; i < streams.count; i++)
+        changes |= first_of_stream(streams.at[i].value, key.partition) >= since;
+    return changes ? "a cut changes the keys of an open shard" : NULL;
+}
+
 const char *derived_history(struct derived_batch *batch)
 {
     struct judge judge = {.batch = batch};
@@ -320,6 +355,8 @@ const char *derived_history(struct derived_batch *batch)
             wrong = judge_record(&judge, row);
         else if (row->key.at[0] == KEYSPACE_PARTITION)
             wrong = judge_meta(&judge, row);
+        else if (row->key.at[0] == KEYSPACE_CUT && row->new.len > 0)
+            wrong = judge_cut(batch, row);
         else if (derived_item(row, &item))
             wrong = judge_item(&judge, &item);
     }

@@ -361,16 +361,20 @@ static bool is_down(struct inject *inject, const struct region_process *region)
     return false;
 }
 
-/* In a run, only a fault of the disk lets a Region end by itself, and that fault tells it. */
+/* A pause ends with its process. In a run, the scenario's pause keeps its planned end unless a
+ * command such as `region kill` has met it. There only a fault of the disk lets a Region end by
+ * itself, and that fault tells it. */
 static void hear_death(struct inject *inject, struct command_fault *wanted)
 {
     const struct region_process *region = wanted->region;
     bool commanded = wanted->command != NULL;
-    if (!commanded && !inject->config.outcome->ongoing)
-        return;
+    bool by_verb_in_run = !commanded && !inject->config.outcome->ongoing;
     each_on(fault, inject, wanted)
-        if (fault->active.spec->verb == VERB_PROCESS_PAUSE)
+        if (fault->active.spec->verb == VERB_PROCESS_PAUSE &&
+            (!by_verb_in_run || fault->command != NULL))
             fault_end_on_part(fault, wanted);
+    if (by_verb_in_run)
+        return;
     if (commanded ? active_faults_dead(&inject->faults, region->index) : is_down(inject, region))
         return;
     /* Clients notice a kill before the process is reaped. */

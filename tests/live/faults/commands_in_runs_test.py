@@ -125,6 +125,16 @@ assert subprocess.run([TIDEMARK, "request", "region-loss"]).returncode == 1""")
                          [("f1", "index.delay", False), ("command#1", "clock.offset", False),
                           ("command#2", "client.block", False), ("command#3", "api.error", False)])
 
+    def test_a_verbs_kill_ends_the_programs_pause(self):
+        _, faults = self.play("""
+for pause in ("region", "pause", EUROPE), ("fault", "process.pause", "region=" + EUROPE):
+    command(*pause); command("fault", "process.kill", "region=" + EUROPE)
+    wait_until("the pause has ended", lambda: b"process.pause" not in control.http("GET", "/v1/faults")[2], 20)
+    command("region", "restart", EUROPE)""", PASS)
+        self.assertEqual([fault["verb"] for fault in faults], ["process.pause", "process.kill"] * 2)
+        for pause, kill in faults[:2], faults[2:]:
+            self.assertLess(pause["to_ns"], kill["to_ns"])
+
     def test_a_like_fault_of_the_scenario_hides_none(self):
         like = [{"do": "kms.disable", "region": USA, "table": "other"}, {"do": "link.cut", "from": USA, "to": EUROPE}]
         _, faults = self.play_during(like, """

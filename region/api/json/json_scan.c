@@ -6,15 +6,20 @@
 
 enum { BLOCK_BYTES = 256 };
 
-/* Within a value, no other character matters. */
-static const bool is_mark[UINT8_MAX + 1] = {
-    ['"'] = true, ['\\'] = true, ['\n'] = true, ['{'] = true,
-    ['}'] = true, ['['] = true,  [']'] = true};
-
 static bool is_plain_block(const uint8_t *at)
 {
     return !memchr(at, '"', BLOCK_BYTES) && !memchr(at, '\\', BLOCK_BYTES) &&
            !memchr(at, '\n', BLOCK_BYTES);
+}
+
+/* Within a string: the place of the next quote, backslash or line break, or else the part's end. */
+static size_t next_in_string(struct bytes part, size_t at)
+{
+    while (at < part.len && part.at[at] != '"' && part.at[at] != '\\' && part.at[at] != '\n') {
+        bool whole = at % BLOCK_BYTES == 0 && part.len - at >= BLOCK_BYTES;
+        at += whole && is_plain_block(part.at + at) ? BLOCK_BYTES : 1;
+    }
+    return at;
 }
 
 /* It works on copies, which stay in registers: the text's bytes could alias the originals. */
@@ -22,33 +27,26 @@ size_t json_scan_part(struct json_scan *state, struct bytes part, uint64_t *line
 {
     struct json_scan scan = *state;
     size_t len = 0, lines = 0;
-    while (len < part.len && !scan.ended) {
-        if (len % BLOCK_BYTES == 0 && scan.in_string && !scan.escaped &&
-            part.len - len >= BLOCK_BYTES && is_plain_block(part.at + len)) {
-            len += BLOCK_BYTES;
-            continue;
-        }
+    for (; len < part.len && !scan.ended; len++) {
+        if (scan.in_string && !scan.escaped && (len = next_in_string(part, len)) == part.len)
+            break;
         uint8_t c = part.at[len];
-        if (!is_mark[c] && !scan.escaped && (scan.in_string || scan.depth > 0)) {
-            len++;
-            continue;
-        }
-        bool closes = c == '}' || c == ']';
         if (scan.in_string) {
             scan.in_string = scan.escaped || c != '"';
             scan.escaped = !scan.escaped && c == '\\';
             /* A string has no line break. This ends the value, and the parser refuses it. */
             scan.ended = c == '\n' || (!scan.in_string && scan.depth == 0);
-        } else if (scan.depth == 0 && (closes || c == ',' || json_is_blank(c))) {
+        } else if (c == '"') {
+            scan.in_string = true;
+        } else if (c == '{' || c == '[') {
+            scan.depth++;
+        } else if (scan.depth > 0) {
+            scan.ended = (c == '}' || c == ']') && --scan.depth == 0;
+        } else if (c == '}' || c == ']' || c == ',' || json_is_blank(c)) {
             scan.ended = true; /* after a number or a word */
             break;
-        } else {
-            scan.in_string = c == '"';
-            scan.depth += c == '{' || c == '[';
-            scan.ended = closes && --scan.depth == 0;
         }
         lines += c == '\n';
-        len++;
     }
     *state = scan;
     *line += lines;

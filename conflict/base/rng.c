@@ -42,11 +42,11 @@ uint64_t rng_next(struct rng *rng)
 uint64_t rng_below(struct rng *rng, uint64_t limit)
 {
     check(limit > 0);
-    /* Draws from the last, incomplete round would favour small numbers: draw again. */
-    uint64_t threshold = (0 - limit) % limit;
+    /* Draws from the last, incomplete round would favour small numbers: draw again. That round is
+     * shorter than `limit`, so most draws need no division to measure it. */
     for (;;) {
         uint64_t value = rng_next(rng);
-        if (value >= threshold)
+        if (value >= limit || value >= (0 - limit) % limit)
             return value % limit;
     }
 }

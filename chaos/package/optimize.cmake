@@ -1,13 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
 # A build with gcc's -flto: which files are optimized at link time, and how the three programs share that work.
 #
-# The hot files serve requests or check histories. They are optimized as one unit, so that the small readers and writers
-# of base are inlined. A link for each program would compile that unit three times. So one partial link compiles it, and
-# each program keeps the functions that it calls. The other files get levels that compile faster.
+# The hot files serve requests, check histories or drive the simulator. They are optimized as one unit, so that the
+# small readers and writers of base are inlined. A link for each program would compile that unit three times. So one
+# partial link compiles it, and each program keeps the functions that it calls. The other files get levels that compile
+# faster.
 set(hot_files
     "^(conflict|replicator|witness|net|region)/"
     "^chaos/verdict/(history|check|journal)/"
     "^chaos/cluster/(door|proxy)/"
+    "^chaos/sim/core/"
     "\\.pb-c\\.c$")
 set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
     "^region/(cloudwatch|format)/"

@@ -85,6 +85,7 @@ class Project:
 
     def __init__(self, name):
         self.folder, self.temporary = WORK / name / "a project", WORK / name / "tmp"
+        self.python = self.folder / "venv/bin/python"  # after with_venv
         shutil.copytree(EXAMPLES, self.folder)
         self.temporary.mkdir()
         self.environment = {
@@ -101,7 +102,6 @@ class Project:
 
     def with_venv(self):
         self.run(sys.executable, "-m", "venv", "--without-pip", "--system-site-packages", "venv")
-        self.python = self.folder / "venv/bin/python"
         return self
 
     def run(self, *command, status=0, timeout=5 * DEADLINE, **variables):

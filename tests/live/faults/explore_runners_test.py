@@ -33,8 +33,15 @@ class Cases:
 
     @classmethod
     @functools.cache
+    def installed(cls):
+        return cls.install(Project(cls.__name__))
+
+    @classmethod
     def apart(cls, name):
-        return cls.install(Project(f"{cls.__name__}-{name}"))
+        """A copy of the installed project, in which no suite has run."""
+        project = Project(f"{cls.__name__}-{name}")
+        shutil.copytree(cls.installed().folder.parent, project.folder.parent, symlinks=True, dirs_exist_ok=True)
+        return project
 
     @classmethod
     def setUpClass(cls):

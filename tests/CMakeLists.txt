@@ -94,7 +94,6 @@ foreach(path ${unit_tests})
     file(GENERATE OUTPUT ${target}.c INPUT ${CMAKE_CURRENT_SOURCE_DIR}/unit_main.c.in TARGET ${target})
     add_executable(${target} ${CMAKE_CURRENT_BINARY_DIR}/${target}.c)
     set_target_properties(${target} PROPERTIES RUNTIME_OUTPUT_DIRECTORY unit/${folder})
-    target_compile_options(${target} PRIVATE -Wno-missing-prototypes) # of each renamed main
     list(APPEND unit_targets ${target})
   endif()
   set(program ${CMAKE_CURRENT_BINARY_DIR}/unit/${folder}/${stem})
@@ -103,7 +102,8 @@ foreach(path ${unit_tests})
   set(libraries ${room})
   find_libraries(tests/unit/${path})
   target_sources(${target} PRIVATE unit/${path})
-  set_property(SOURCE unit/${path} PROPERTY COMPILE_DEFINITIONS main=${stem}_main)
+  set_property(SOURCE unit/${path} PROPERTY COMPILE_OPTIONS -DUNIT_MAIN=${stem}_main
+               -Wp,-include,tests/unit_main.h) # with -Wp it comes after the precompiled header
   set_property(TARGET ${target} APPEND_STRING PROPERTY TESTS "X(${stem})")
   target_link_libraries(${target} ${libraries} ${CMOCKA})
   add_test(NAME ${folder}/${stem} COMMAND ${CMAKE_CROSSCOMPILING_EMULATOR} ${program}
@@ -112,9 +112,6 @@ foreach(path ${unit_tests})
     ENVIRONMENT "TSAN_OPTIONS=suppressions=${CMAKE_CURRENT_SOURCE_DIR}/tsan.supp")
   add_to_room(${room} ${target} ${folder}/${stem} tests/unit/${path})
 endforeach()
-if(CMAKE_C_COMPILER_ID STREQUAL "Clang") # gcc refuses a precompiled header once main is renamed
-  share_headers(<jansson.h> <setjmp.h> <stdarg.h> <stddef.h> <cmocka.h> IN tests.lib ${unit_targets})
-endif()
 
 # qemu-user refuses PR_SET_CHILD_SUBREAPER, without which a program's orphans cannot be ended.
 if(CMAKE_CROSSCOMPILING_EMULATOR)

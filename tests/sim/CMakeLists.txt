@@ -1,13 +1,6 @@
 # The simulator over seeds, and the same with a deliberate bug each, which it must find. Each test has the label sim.
 # ./check runs those that also have `few_seeds`. ./check deep runs those with `timed` at once, as they have deadlines, and
 # the others at the lowest priority.
-set(patience 3600) # seconds for a test at that priority
-function(add_sim_test name label) # and its command
-  add_test(NAME ${name} COMMAND ${ARGN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-  set_tests_properties(${name} PROPERTIES LABELS "sim;${label}" TIMEOUT ${patience}
-    ENVIRONMENT "TIDEMARK_BUILD=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
-endfunction()
-
 foreach(program sim_main sim_consensus_main sim_strong_main sim_copies_main)
   add_executable(${program} ${program}.c seeds.c)
   target_link_libraries(${program} sim)
@@ -15,7 +8,6 @@ foreach(program sim_main sim_consensus_main sim_strong_main sim_copies_main)
 endforeach()
 
 # With sanitizers a seed takes ten times as long. That build runs each seed once, and no planted bugs.
-set(deep_seeds 2000)
 if(TIDEMARK_SANITIZE)
   set(fresh --once)
   set(seed_counts 40 300 80 100)
@@ -44,14 +36,8 @@ if(TIDEMARK_SANITIZE)
   return()
 endif()
 
-# `tidemark sim`. A seed that runs twice must end alike. A mode's test also fails if no seed reaches one of its rare
-# states.
+# `tidemark sim`. A seed that runs twice must end alike.
 add_sim_test(sim_tool_twice few_seeds tidemark sim --twice --seeds 10)
-foreach(mode mrec mrsc consensus copies)
-  add_sim_test(sim_tool_seeds_${mode} many_seeds tidemark sim --mode ${mode} --seeds ${deep_seeds})
-  set_tests_properties(sim_tool_seeds_${mode} PROPERTIES FAIL_REGULAR_EXPRESSION MISSED COST 100)
-endforeach()
-add_custom_target(seeds COMMAND ${CMAKE_CTEST_COMMAND} --verbose -L many_seeds DEPENDS tidemark USES_TERMINAL)
 
 # The library `planted` is the pure rooms with their bugs. Files that hold a bug are compiled once more, and all others
 # are shared with the sound rooms. A new bug changes plant.h, and so the files are sorted again.

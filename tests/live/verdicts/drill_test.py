@@ -76,7 +76,8 @@ class Drills(unittest.TestCase):
         notes.check_explained(self.told)
         report = re.search(r"^Failover .*?^report: ", printed, re.M | re.S)
         if report and command[0] == "drill" and "table_lost" not in notes.codes(self.told):
-            self.assertLessEqual(len(report[0].split()), 130, printed)
+            steady = re.sub(r"(?m)^Repeated .*", "", report[0])  # the kill may fall between a write and its answer
+            self.assertLessEqual(len(steady.split()), 130, printed)
         return printed
 
     def events(self, kind):

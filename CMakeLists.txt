@@ -26,6 +26,8 @@ if(TIDEMARK_SANITIZE)
   add_compile_options(-fsanitize=${TIDEMARK_SANITIZE} -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${TIDEMARK_SANITIZE} -fno-sanitize-recover=all)
   # The sanitizers' tables are megabytes of pointers. At a fixed address, a program starts without relocating them.
+  # Its constant tables are then read-only, so the search for leaks skips them.
+  add_compile_options($<$<NOT:$<STREQUAL:$<TARGET_PROPERTY:TYPE>,MODULE_LIBRARY>>:-fno-pie>)
   add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   if(TIDEMARK_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL "Clang")
     add_link_options(LINKER:--gc-sections) # each exit would search an unused table of 4 MB for pointers
@@ -33,6 +35,9 @@ if(TIDEMARK_SANITIZE)
     add_compile_options(-fsanitize-address-destructor=none) # only a library that is unloaded needs it
     if(CMAKE_C_COMPILER_VERSION VERSION_LESS 15) # it would compile this check into each function, and leave it off
       add_compile_options(-fsanitize-address-use-after-return=never)
+    endif()
+    if(CMAKE_C_COMPILER_VERSION MATCHES "^14" AND CMAKE_C_FLAGS_DEBUG STREQUAL -g1) # it would track variables in vain
+      add_compile_options("SHELL:-mllvm -experimental-debug-variable-locations=false")
     endif()
   endif()
 endif()

@@ -57,3 +57,9 @@ share_headers(<jansson.h> <math.h> <chaos/verdict/judge/outcome.h> IN judge repo
 share_headers(<jansson.h> <math.h> <chaos/cluster/cluster.h> IN cluster postgresql aws inject control run search cli)
 get_directory_property(unit_targets DIRECTORY tests DEFINITION unit_targets)
 share_headers(<jansson.h> <setjmp.h> <stdarg.h> <stddef.h> <cmocka.h> IN tests.lib ${unit_targets})
+
+if(TIDEMARK_FUZZ AND TIDEMARK_OPTIMIZED) # no fuzzer runs this code
+  foreach(target sim ${unit_targets})
+    target_compile_options(${target} PRIVATE -fno-sanitize-coverage=inline-8bit-counters)
+  endforeach()
+endif()

@@ -8,7 +8,6 @@ TIDEMARK_EXPLORE_ROUNDS=N all four are searched whole with their default timeout
 
 import json
 import os
-import shlex
 import shutil
 import subprocess
 import sys
@@ -97,9 +96,8 @@ class JavaScript(Suite):
         super().setUp()
         (self.home / "node_modules").symlink_to(RUNNERS / "node_modules")
         (self.home / "repeat.js").write_text("jest.retryTimes(1);")
-        self.script = self.SCRIPT if FULL else f"{self.SCRIPT} {self.PATIENCE}={DEADLINE * 1000:.0f}"
         (self.home / "package.json").write_text(json.dumps({
-            "scripts": {"test": self.script},
+            "scripts": {"test": self.SCRIPT if FULL else f"{self.SCRIPT} {self.PATIENCE}={DEADLINE * 1000:.0f}"},
             "jest": {"setupFilesAfterEnv": ["./repeat.js"], "cacheDirectory": "cache", "transform": {}}}))
 
 
@@ -120,11 +118,6 @@ class Mocha(JavaScript, unittest.TestCase):
         super().setUp()
         self.variables["SHOP_PORT"] = str(free_ports(1))
         self.options += ["--port", self.variables["SHOP_PORT"]]
-
-    def test_bugs_are_found_replayed_and_accepted(self):
-        """npm would take a fifth of each of these fifty runs. The other test starts Mocha through npm."""
-        self.PROGRAM = shlex.split(f"node_modules/.bin/{self.script}")
-        super().test_bugs_are_found_replayed_and_accepted()
 
 
 class Pytest(Suite, unittest.TestCase):

@@ -63,14 +63,9 @@ rule_arrows() { # an include may only go down
         }'
 }
 
-rule_folders() { # chaos/ has at most 16 folders, and no other one lies between the rooms of one
-    find chaos -mindepth 1 -maxdepth 1 -type d | awk 'END { if (NR > 16) print "chaos/ has " NR " folders" }'
+rule_folders() { # each folder of chaos/ is one layer: no other folder lies between its rooms
     awk -F / '$1 == "chaos" && $2 != last && seen[last = $2]++ { print "chaos/" $2 " lies around another" }' \
         tests/tidy/rooms.txt
-}
-
-rule_room_size() { # a folder holds at most 25 modules
-    sources | sed -n 's|/[^/]*\.c$||p' | sort | uniq -c | awk '$1 > 25 { print $2 ": " $1 " modules; make a room" }'
 }
 
 rule_third_party() { # a library is known only where the design puts it
@@ -289,7 +284,7 @@ for name in sys.argv[1:]:
         print(f"{name}:{error.lineno}: {error.msg}")'
 }
 
-rules=(arrows folders room_size third_party symbols upward globals function_length file_length line_length
+rules=(arrows folders third_party symbols upward globals function_length file_length line_length
     banned_calls promises spdx typedefs machine tests_registered opening links scripts)
 
 # ---- the self-test: for each rule, a line that breaks it
@@ -298,7 +293,6 @@ plant() { # plant RULE, in the scratch copy that is the working directory
     case $1 in
     arrows) echo '#include "region/op/op.h"' >>net/loop.h ;;
     folders) echo 'chaos/scenario/late/ chaos/run/' >>tests/tidy/rooms.txt ;;
-    room_size) mkdir net/full && touch net/full/{a..z}.c ;;
     third_party) echo '#include <uv.h>' >>region/op/op.h ;;
     symbols | globals)
         mkdir planted

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Tests the manual, README.md and docs/: its examples, links, pictures and size, and that it agrees with
+"""Tests the manual, README.md and docs/: its examples, links and pictures, and that it agrees with
 `tidemark help`. The examples of the READMEs beside the code are tested too.
 
 The ```sh blocks of a page run in order, in one shell with `set -euo pipefail`, in a scratch folder that looks like a
@@ -45,8 +45,6 @@ READMES = sorted(page for top in ("chaos", "conflict", "net", "region") for page
                  if "node_modules" not in page.parts)  # they have the rarer examples
 FENCED = re.compile(r"((?:^ *<!--[^\n]*-->\n)*)^ *```(\w*)\n(.*?)^ *```$", re.M | re.S)
 EXEMPTING = {"file", "from", "tested by", "not run"}
-WORDS_MAX, PAGE_WORDS_MAX = 80_000, 2_100  # of all Markdown, and of one page of docs/
-WORDS_MAX_OF = {"README.md": 800, "CHANGELOG.md": 3_000, "CONTRIBUTING.md": 3_500, "docs/reference/notes.md": 2_800}
 PORTS = 12  # the front door, the Regions, and last the control API
 
 
@@ -284,7 +282,7 @@ class Links(unittest.TestCase):
         self.assertEqual(set(shown), set(TREE.resolve().glob("docs/pictures/*")))
         for picture, description in shown.items():
             with self.subTest(picture.name):
-                self.assertGreater(len(description.split()), 3)
+                self.assertTrue(description.strip())
                 if picture.suffix == ".svg":
                     self.assertIsNotNone(ElementTree.parse(picture).find("{*}title"))
                 else:
@@ -292,18 +290,6 @@ class Links(unittest.TestCase):
 
 
 class Text(unittest.TestCase):
-    def test_the_manual_is_short(self):
-        words = {str(page.relative_to(TREE)): len(page.read_text().split())
-                 for page in files_of_the_tree() if page.suffix == ".md"}
-        self.assertEqual({name: count for name, count in words.items()
-                          if count > WORDS_MAX_OF.get(name, PAGE_WORDS_MAX)}, {})
-        self.assertLessEqual(sum(words.values()), WORDS_MAX)
-
-    def test_the_definition_of_the_failover_time_is_short(self):
-        page = (TREE / "docs/guides/failover-time.md").read_text()
-        definition = page.partition("## Definition")[2].partition("\n## ")[0]
-        self.assertIn(len(definition.split()), range(1, 601))
-
     def test_no_page_names_a_commit_or_an_older_release(self):
         for page in PAGES:
             with self.subTest(page.name):

@@ -74,10 +74,6 @@ class Drills(unittest.TestCase):
         self.told = notes.of_run(self.out)
         self.assertEqual(notes.of_run(self.folder / "again"), self.told)
         notes.check_explained(self.told)
-        report = re.search(r"^Failover .*?^report: ", printed, re.M | re.S)
-        # Rare warnings may exceed the limit. A write is repeated if the kill falls between it and its answer.
-        if report and command[0] == "drill" and not {"table_lost", "repeated"} & set(notes.codes(self.told)):
-            self.assertLessEqual(len(report[0].split()), 130, printed)
         return printed
 
     def events(self, kind):

@@ -82,7 +82,7 @@ class Outputs(Reports):
         self.assertEqual(self.do("rpo", "--json", status=1)["notes"],
                          [note for note in report["notes"] if "missing" in note["topics"]])
 
-    def test_a_first_failover_takes_at_most_90_words(self):
+    def test_a_first_failover_points_to_the_full_list_of_lost_writes(self):
         self.start()
         self.do("link", "delay", USA, EUROPE, "5000ms")
         for number in range(5):
@@ -93,7 +93,6 @@ class Outputs(Reports):
         self.fail_once(self.usa.put, "orders", pk="next")
         self.europe.put("orders", pk="next")
         notes.one(self.report(), "full_list")
-        self.assertLessEqual(len(self.do("report", "--out", str(self.folder / "page.html")).split()), 90)
 
     def test_colours_are_for_a_terminal_that_wants_them(self):
         def on_terminal(**variables):

@@ -41,7 +41,9 @@ def name_of(item):
 
 
 def lost_write(entry):
-    return json.dumps([entry["table"], entry["key"], entry["winner"], entry["loser"]], sort_keys=True)
+    """Leaves out `why`, which is not stored: a cluster gives it only for writes since its own start."""
+    loser = {name: value for name, value in entry["loser"].items() if name != "why"}
+    return json.dumps([entry["table"], entry["key"], entry["winner"], loser], sort_keys=True)
 
 
 def by_key(items):
@@ -255,17 +257,22 @@ class Format2(Released, unittest.TestCase):
 
 class Format3(Format2):
     folder = "store-3"
-    copies = 1  # today's format needs no conversion
+    copies = 1  # from this format on, no row is converted
+
+
+class Format4(Format3):
+    folder = "store-4"
 
 
 class Format3Copies(unittest.TestCase):
     """Regions of three copies, and the AWS services around their table."""
 
     maxDiff = None
+    folder = "store-3"
 
     def setUp(self):
         place = tempfile.mkdtemp(prefix="tidemark-live-")
-        self.answers = Stored("store-3", "copies", place).answers
+        self.answers = Stored(self.folder, "copies", place).answers
         self.services = {region: json.loads(Path(place, "regions", f"{region}.aws").read_text())
                          for region in self.answers["regions"]}
         self.cluster = Cluster(self.answers["regions"], data=place, options=("--copies", "3"))
@@ -329,6 +336,23 @@ class Format3Copies(unittest.TestCase):
         cluster.command("reset")  # the killed release has left an older baseline, without the table
         self.check_table(self.answers["items"])
         cluster.stop()
+
+
+class Format4Copies(Format3Copies):
+    folder = "store-4"
+
+
+class Format4Accounts(unittest.TestCase):
+    def test_writes_that_a_policy_held_back_arrive_once_it_allows_them(self):
+        place = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-live-"))
+        stored = Stored("store-4", "accounts", place).answers
+        with Cluster(stored["regions"], data=place, options=stored["args"]) as cluster:
+            clients = [cluster.client(region) for region in cluster.regions]
+            self.assertEqual([client.describe("music")["TableArn"] for client in clients], stored["arns"])
+            self.assertEqual([sorted(item["pk"]["S"] for item in client.scan("music")) for client in clients],
+                             stored["keys"])
+            clients[1].call("PutResourcePolicy", ResourceArn=stored["arns"][1], Policy=stored["policy"])
+            self.assertCountEqual([item["pk"]["S"] for item in cluster.wait_converged("music")], stored["keys"][0])
 
 
 if __name__ == "__main__":

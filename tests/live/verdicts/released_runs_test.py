@@ -33,6 +33,9 @@ def lost_writes(run):
 
 
 class Release030(unittest.TestCase):
+    folder = "runs-0.3.0"
+    lost_by_kill = 16
+
     def check_time(self, report, name, truth):
         """The figure is near the truth. Or its bounds hold the truth, and one of them is near."""
         figure = report["figures"][name]
@@ -42,9 +45,11 @@ class Release030(unittest.TestCase):
         self.assertGreaterEqual(bounds[-1], truth * (1 - TOLERANCE), name)
         self.assertLessEqual(min(abs(bound - truth) for bound in bounds), truth * TOLERANCE, name)
 
-    def recheck(self, name, code, lost):
+    def recheck(self, name, code, lost, lead=0.0):
+        """`lead` is the time from the first fault to the outage. The program reads only during the outage, so the
+        `rto` of its reads counts from the first fault: see docs/reference/recovery-times.md."""
         place = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        with tarfile.open(Path(ROOT, "tests", "fixtures", "runs-0.3.0", f"{name}.tar.xz")) as archive:
+        with tarfile.open(Path(ROOT, "tests", "fixtures", self.folder, f"{name}.tar.xz")) as archive:
             archive.extractall(place)
         done = subprocess.run([TIDEMARK, "chaos", "recheck", "run", "--out", "again"], cwd=place, text=True,
                               capture_output=True, timeout=DEADLINE, check=False)
@@ -59,13 +64,18 @@ class Release030(unittest.TestCase):
         self.assertEqual(lost_writes(place / "again"),
                          sorted((key, USA, "lost_with_disk", False) for key in truth["lost"]))
         self.check_time(report, "failover", truth["failover"])
-        self.check_time(report, "rto", truth["outage"])
+        self.check_time(report, "rto", lead + truth["outage"])
 
     def test_a_killed_region_that_lost_writes(self):
-        self.recheck("kill", WRONG, lost=16)
+        self.recheck("kill", WRONG, lost=self.lost_by_kill, lead=0.3)
 
     def test_a_disabled_key(self):
         self.recheck("key", PASS, lost=0)
+
+
+class Release040(Release030):
+    folder = "runs-0.4.0"
+    lost_by_kill = 20
 
 
 if __name__ == "__main__":

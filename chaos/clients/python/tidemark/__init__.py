@@ -12,6 +12,6 @@ from ._report import Report
 from ._start import attach, start
 from ._trigger import Delivery, Trigger
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 __all__ = ["Cluster", "Delivery", "Fault", "LambdaContext", "Report", "RequestFault", "TidemarkError",
            "TidemarkWarning", "Trigger", "attach", "start"]

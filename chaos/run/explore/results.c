@@ -253,6 +253,15 @@ static void on_end(void *context, const char *element)
         reader->results->passed_count += !reader->skipped;
 }
 
+static unsigned long long current_line(XML_Parser parser)
+{
+#if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209 /* Expat 2.9 deprecates the other form */
+    return XML_GetCurrentLineNumber64(parser);
+#else
+    return XML_GetCurrentLineNumber(parser);
+#endif
+}
+
 static bool read_junit(struct results *results, struct bytes text, struct buf *error)
 {
     struct junit_reader reader = {results, XML_ParserCreate(NULL), .refusal = NULL};
@@ -266,8 +275,7 @@ static bool read_junit(struct results *results, struct bytes text, struct buf *e
     if (reader.refusal != NULL)
         buf_append_text(error, reader.refusal);
     else if (!good)
-        buf_printf(error, "its XML is broken in line %lu: %s",
-                   XML_GetCurrentLineNumber(reader.parser),
+        buf_printf(error, "its XML is broken in line %llu: %s", current_line(reader.parser),
                    XML_ErrorString(XML_GetErrorCode(reader.parser)));
     XML_ParserFree(reader.parser);
     buf_deinit(&reader.group);

@@ -260,13 +260,9 @@ static bool append_regions(struct cluster *cluster, const uint16_t *regions, uin
 {
     for (uint32_t i = 0; i < count; i++) {
         struct region_process *region = cluster_append_region(cluster, regions[i], witnesses);
-        int failed = region_hold_port(region, region_usual_port(region));
-        if (failed != 0)
-            return text_fail(
-                error,
-                "port %u, which region %s is to have, can't be taken: %s; choose another --port "
-                "(the regions take the ports that follow it)",
-                region_usual_port(region), region->name, strerror(-failed));
+        /* Keep to the ports after another --port: the script that chose it may compute them. */
+        if (!region_hold_port(region, cluster->config->port == CONFIG_DEFAULT_PORT, error))
+            return false;
     }
     return true;
 }
@@ -313,6 +309,7 @@ bool cluster_start(struct cluster *cluster, struct buf *error)
         if (!region_store_check_directory(region, error))
             return false;
     cluster_each(region, cluster) {
+        region_report_moved_port(region);
         if (!cluster_tls_add_region(&cluster->tls, region->id, error))
             return false;
         if (!region_is_forgotten(region) && !start_region(region))

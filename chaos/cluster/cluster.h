@@ -307,10 +307,11 @@ int cluster_reset(struct cluster *cluster);
 /* Appends a dead Region without ports and links. The cluster has room for it. */
 struct region_process *cluster_append_region(struct cluster *cluster, uint16_t region,
                                              bool witness);
-/* The port that follows those of the Regions before it; 0: any will do. */
-uint16_t region_usual_port(const struct region_process *region);
-/* Takes the Region's port for clients; 0: any. Returns 0 or a negative errno. */
-int region_hold_port(struct region_process *region, uint16_t port);
+/* Takes the Region's port for clients: the one that follows the ports of the Regions before it. If
+ * that is taken and `may_move` is set, the Region gets a free port. */
+bool region_hold_port(struct region_process *region, bool may_move, struct buf *error);
+/* Prints a line on standard error if the Region did not get its usual port. */
+void region_report_moved_port(const struct region_process *region);
 /* Links the Regions from `first` on with each other and with all before them. Takes any free ports,
  * so it comes after the ports that the user has chosen. */
 bool cluster_link_regions(struct cluster *cluster, uint32_t first, struct buf *error);

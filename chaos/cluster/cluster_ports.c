@@ -4,6 +4,7 @@
 
 #include "chaos/cluster/cluster.h"
 
+#include <errno.h>
 #include <stdio.h>
 
 #include "chaos/base/text/file.h"
@@ -33,13 +34,15 @@ struct region_process *cluster_append_region(struct cluster *cluster, uint16_t r
     return process;
 }
 
-uint16_t region_usual_port(const struct region_process *region)
+/* Returns 0 if any port will do. */
+static uint16_t usual_port(const struct region_process *region)
 {
     uint32_t door = region->cluster->config->port, port = door + 1 + region->index;
     return door == 0 || port > UINT16_MAX ? 0 : (uint16_t)port;
 }
 
-int region_hold_port(struct region_process *region, uint16_t port)
+/* Returns 0 or a negative errno. */
+static int hold_port(struct region_process *region, uint16_t port)
 {
     struct cluster *cluster = region->cluster;
     snprintf(region->address.host, sizeof(region->address.host), "%s", cluster->config->listen);
@@ -60,6 +63,39 @@ int region_hold_port(struct region_process *region, uint16_t port)
     client.answer_bytes_max = 64 * 1024 * 1024;
     region->admin = client_new(cluster->loop, &client);
     return 0;
+}
+
+/* Compares by number, because Regions get their ports before the control API listens. */
+static bool is_control_port(const struct config *config, uint16_t port)
+{
+    struct address control;
+    return port != 0 && address_parse(bytes_text(config->control), &control) &&
+           control.port == port;
+}
+
+bool region_hold_port(struct region_process *region, bool may_move, struct buf *error)
+{
+    uint16_t usual = usual_port(region);
+    bool reserved = may_move && is_control_port(region->cluster->config, usual);
+    int failed = reserved ? -EADDRINUSE : hold_port(region, usual);
+    if (failed == 0)
+        return true;
+    if (!may_move)
+        return text_fail(error,
+                         "port %u, which region %s is to have, can't be taken: %s; choose another "
+                         "--port (the regions take the ports that follow it)",
+                         usual, region->name, strerror(-failed));
+    failed = hold_port(region, 0);
+    return failed == 0 || text_fail(error, "no port for region %s on %s: %s", region->name,
+                                    region->address.host, strerror(-failed));
+}
+
+void region_report_moved_port(const struct region_process *region)
+{
+    uint16_t usual = usual_port(region);
+    if (usual != 0 && usual != region->address.port)
+        fprintf(stderr, "tidemark: port %u can't be taken, so region %s has port %u\n", usual,
+                region->name, region->address.port);
 }
 
 void region_release(struct region_process *region)

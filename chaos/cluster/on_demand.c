@@ -127,26 +127,6 @@ static void begin_arrival(struct region_process *region)
 
 /* ---- Adding ---- */
 
-/* The user has not chosen this port, so any other will do if it is taken. The control API's port is
- * avoided by its number: a Region of the data directory gets its port before that API listens. */
-static bool hold_port(struct region_process *region, struct buf *error)
-{
-    uint16_t usual = region_usual_port(region);
-    struct address control;
-    bool is_control = usual != 0 &&
-                      address_parse(bytes_text(region->cluster->config->control), &control) &&
-                      control.port == usual;
-    int failed = is_control ? -EADDRINUSE : region_hold_port(region, usual), usual_failed = failed;
-    if (failed != 0 && usual != 0)
-        failed = region_hold_port(region, 0);
-    if (failed != 0)
-        buf_printf(error, "no port for region %s: %s", region->name, strerror(-failed));
-    else if (usual_failed != 0)
-        fprintf(stderr, "tidemark: port %u can't be taken (%s), so region %s has port %u\n", usual,
-                strerror(-usual_failed), region->name, region->address.port);
-    return failed == 0;
-}
-
 static bool make_directory(const struct region_process *region, struct buf *error)
 {
     char *path cleanup(text_release) = text_new("%s/%s", region->cluster->data, region->name);
@@ -192,13 +172,15 @@ struct region_process *cluster_add_region(struct cluster *cluster, uint16_t regi
     if (process != NULL || !may_add(cluster, region, error))
         return process;
     process = cluster_append_region(cluster, region, false);
-    if (!hold_port(process, error) || !cluster_link_regions(cluster, process->index, error) ||
-        !make_directory(process, error) || !region_store_check_directory(process, error) ||
+    if (!region_hold_port(process, true, error) ||
+        !cluster_link_regions(cluster, process->index, error) || !make_directory(process, error) ||
+        !region_store_check_directory(process, error) ||
         !cluster_tls_add_region(&cluster->tls, region, error) ||
         !save_with(&cluster->on_demand, process->name, error)) {
         cluster_drop_region(cluster);
         return NULL;
     }
+    region_report_moved_port(process);
     begin_arrival(process);
     on_demand_post(cluster);
     homes_note_newcomer(cluster);
@@ -257,7 +239,7 @@ bool on_demand_init(struct cluster *cluster, struct buf *error)
                 "--regions, or use --only-regions",
                 on_demand->path, CLUSTER_MAX);
         struct region_process *region = cluster_append_region(cluster, region_id_find(name), false);
-        if (!hold_port(region, error) || !make_directory(region, error))
+        if (!region_hold_port(region, true, error) || !make_directory(region, error))
             return false;
     }
     return true;

@@ -17,6 +17,7 @@
 #include "region/iam/account.h"
 #include "region/strong/strong_limits.h"
 
+enum { CONFIG_DEFAULT_PORT = 8000 };
 enum { CONFIG_LINKS_MAX = REGION_ID_MAX * (REGION_ID_MAX - 1), CONFIG_LIMITS_MAX = 64 };
 enum { CONFIG_HOSTS_MAX = 64, CONFIG_HOST_BYTES_MAX = 253 };
 

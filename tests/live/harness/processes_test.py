@@ -320,6 +320,25 @@ class Starting(unittest.TestCase):
             self.refused(1, str(first + 3), "--regions", USA, "--port", str(first), "--control",
                          f"127.0.0.1:{first + 3}")
 
+    def test_a_region_whose_default_port_is_taken_gets_a_free_one(self):
+        host = socket.inet_ntoa((127 << 24 | 1 << 23 | os.getpid()).to_bytes(4, "big"))  # no other test has it
+        options = "--listen", host, "--port", "8000"
+        try:
+            socket.create_server((host, 8000)).close()
+            self.enterContext(socket.create_server((host, 8001)))
+        except OSError:
+            self.skipTest("another program listens on port 8000 or 8001 of all addresses")
+        with Cluster([USA, EUROPE], options=(*options, "--json")) as cluster:
+            moved, kept = (int(region["address"].rpartition(":")[2])
+                           for region in json.loads(cluster.output[0])["regions"])
+            self.assertEqual(kept, 8002)
+            self.assertRegex(cluster.log_tail(), f"8001 .*{USA} .*{moved}")
+            for port in 8000, moved:
+                client = Client(USA, port)
+                client.host = host
+                self.assertEqual(client.call("ListTables"), {"TableNames": []})
+            self.refused(1, f"{host}:8000", *options, "--control", "127.0.0.1:0")  # the front door never moves
+
     def test_one_data_directory_one_cluster(self):
         with Cluster([USA]) as cluster:
             first = free_ports(3)

@@ -6,6 +6,7 @@
 #include <ctype.h>
 #include <strings.h>
 
+#include "conflict/base/check.h"
 #include "conflict/base/hex.h"
 #include "conflict/base/span.h"
 #include "conflict/region_id.h"
@@ -155,6 +156,36 @@ struct bytes sigv4_region(struct bytes authorization, struct bytes path)
 {
     struct sigv4 signature;
     return sigv4_read(authorization, path, &signature) ? signature.region : BYTES_NONE;
+}
+
+static bool has_word_at(struct bytes text, size_t at, const char *word, size_t len)
+{
+    return text.len - at >= len && strncasecmp((const char *)text.at + at, word, len) == 0;
+}
+
+/* Whether the first word is that of a real Region, such as "us". */
+static bool starts_with_area(struct bytes name)
+{
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
+        const char *real = region_id_name(id);
+        size_t len = (size_t)(strchr(real, '-') - real);
+        if (has_word_at(name, 0, real, len) && (name.len == len || !isalpha(name.at[len])))
+            return true;
+    }
+    return false;
+}
+
+bool sigv4_means_first(struct bytes region)
+{
+    static const char *const directions[] = {"north", "south", "east", "west", "central"};
+    for (size_t at = region.len; at-- > 0;) { /* backwards, as each real name ends in a digit */
+        if (!isalpha(region.at[at]) && region.at[at] != '-' && region.at[at] != '_')
+            return false;
+        for (size_t i = 0; i < array_len(directions); i++)
+            if (has_word_at(region, at, directions[i], strlen(directions[i])))
+                return false;
+    }
+    return region.len > 0 && !starts_with_area(region);
 }
 
 /* The tail is in lower case and ends in a letter, which tells most tails apart. */

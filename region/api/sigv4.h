@@ -30,10 +30,9 @@ bool sigv4_take_until(struct bytes *rest, char separator, struct bytes *ret);
 /* Undoes the percent-encoding of a part of a query. */
 struct bytes sigv4_unescape(struct arena *arena, struct bytes text);
 
-/* Tools for DynamoDB Local sign for "localhost" or "local". Both mean a cluster's first Region. */
-static inline bool sigv4_means_first(struct bytes region)
-{
-    return bytes_is(region, "localhost") || bytes_is(region, "local");
-}
+/* Whether the name is a placeholder, such as "local" or "dummy", and so means a cluster's first
+ * Region. A placeholder consists of letters, '-' and '_', and has no part of a real name: no area
+ * as its first word, and no direction. So a typo such as "us-east1" is never served. */
+bool sigv4_means_first(struct bytes region);
 
 #endif

@@ -199,9 +199,15 @@ class OnDemand(Test):
         self.refused(VALIDATION, "its process has ended", cluster.client(USA).call, "UpdateTable", TableName=table,
                      ReplicaUpdates=creates("me-central-1"))
 
-    def test_localhost_and_local_mean_the_first_region(self):
+    def test_a_near_miss_of_a_real_name_is_refused(self):
+        for name in "us-east1", "us-east", "us-eats", "useast", "US_EAST_1", "eu", "West", "su-eats-1", "${REGION}":
+            with self.subTest(name):
+                self.refused(UNRECOGNIZED, "", Client(name, self.cluster.front).call, "ListTables")
+                self.refused("InvalidSignatureException", USA, Client(name, self.cluster.port(USA)).call, "ListTables")
+
+    def test_placeholders_mean_the_first_region(self):
         cluster, table = self.cluster, self.table()
-        for name in ("localhost", "local"):
+        for name in "localhost", "local", "dummy", "ddblocal", "local-env", "fakeRegion", "sandbox":
             self.assertIn(f":{USA}:", cluster.sdk(name).describe_table(TableName=table)["Table"]["TableArn"])
             self.assertIn(table, Client(name, cluster.port(USA)).call("ListTables")["TableNames"])
             self.refused("InvalidSignatureException", EUROPE, Client(name, cluster.port(EUROPE)).call, "ListTables")

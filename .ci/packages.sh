@@ -1,36 +1,61 @@
 # SPDX-License-Identifier: Apache-2.0
 # Sourced by ./up and ./check: what each needs from Debian, and how to get what is missing. dpkg is
 # asked first, so that a machine that has everything is never slowed down and never needs a network.
+# Each name must exist in Debian 12 and 13.
 # shellcheck shell=bash
 # shellcheck disable=SC2034
 
 library_packages=(libc6-dev libuv1-dev libnghttp2-dev libhttp-parser-dev libprotobuf-c-dev libleveldb-dev libssl-dev
     libjansson-dev libcyaml-dev libyaml-dev zlib1g-dev libdeflate-dev libzstd-dev libexpat1-dev uthash-dev
     libxxhash-dev)
-build_packages=(gcc cmake ninja-build pkg-config protobuf-c-compiler "${library_packages[@]}")
+# gcc calls make to spread link-time optimization over all cores.
+build_packages=(gcc cmake ninja-build make pkgconf protobuf-c-compiler "${library_packages[@]}")
 postgresql_packages=(libpq-dev libpq5)
 deb_packages=(dpkg-dev file)
-portable_packages=(libsnappy-dev libstdc++-12-dev)
+portable_packages=(libsnappy-dev g++) # g++ brings the libstdc++.a of this release of Debian
 check_build_packages=(libcmocka-dev lld binutils python3 util-linux "${postgresql_packages[@]}"
     "${portable_packages[@]}")
 check_packages=(python3-yaml python3-boto3 python3-grpcio protobuf-compiler python3-protobuf awscli curl
     ca-certificates git procps iproute2 strace chromium chromium-sandbox systemd parallel python3-jsonschema)
-deep_build_packages=(clang libclang-rt-14-dev)
+deep_build_packages=(clang libclang-rt-dev)
 deep_packages=(spin tcc clang-format clang-tidy flake8 mypy shellcheck golang-go
-    golang-github-aws-aws-sdk-go-v2-dev python3-pytest python3-pytest-xdist python3-pip python3-venv postgresql-15
-    pgbouncer openjdk-17-jdk-headless)
+    golang-github-aws-aws-sdk-go-v2-dev python3-pytest python3-pytest-xdist python3-pip python3-venv postgresql
+    pgbouncer default-jdk-headless)
+release_packages=(gcc-aarch64-linux-gnu)
 bench_packages=(wrk nghttp2-client nginx-light python3 util-linux)
+
+# Ends the script on other systems. This file must therefore parse in bash 3.2, which macOS has.
+require_linux() {
+    [[ $(uname -s) != Linux ]] || return 0
+    echo "Tidemark runs on Linux. On macOS and Windows, use its container: see docs/start/macos-and-windows.md." >&2
+    exit 1
+}
+
+# Names the missing tools without which CMake cannot start. CMake names everything else that is missing.
+find_build_tools() {
+    local missing=''
+    command -v cmake >/dev/null || missing+=', CMake 3.25 or newer'
+    command -v ninja ninja-build >/dev/null || missing+=', Ninja'
+    [[ ${CC:-} ]] || command -v cc gcc clang >/dev/null || missing+=', gcc or clang'
+    [[ $missing ]] || return 0
+    echo "Install these tools first: ${missing#, }." >&2
+    echo "By their names on Debian, the build needs: ${build_packages[*]}" >&2
+    return 1
+}
 
 # install_missing LOG PACKAGE...
 install_missing() {
     local log=$1 package missing=()
     shift
+    if ! command -v dpkg-query >/dev/null || ! command -v apt-get >/dev/null; then
+        find_build_tools
+        return
+    fi
     for package; do
         [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] ||
             missing+=("$package")
     done
     ((${#missing[@]})) || return 0
-    # Some packages are there under another name, pkg-config as pkgconf for one: apt decides.
     local as_root=()
     if ((EUID != 0)); then
         command -v sudo >/dev/null || {

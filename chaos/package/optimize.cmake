@@ -37,7 +37,7 @@ foreach(target ${targets})
     list(APPEND hot_objects "$<FILTER:$<TARGET_OBJECTS:${target}>,INCLUDE,/(${names})\\.o$>")
   endif()
   target_compile_options(${target} PRIVATE -fno-lto)
-  if(NOT TIDEMARK_PORTABLE AND NOT TIDEMARK_PROFILE) # these packages keep -O2 everywhere
+  if(NOT TIDEMARK_FULL_O2)
     target_compile_options(${target} PRIVATE "$<IF:$<IN_LIST:${target},${mostly_waiting}>,-Og,-O1>")
   endif()
 endforeach()

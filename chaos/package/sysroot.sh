@@ -17,8 +17,8 @@ arm64_apt() {
 }
 
 arm64_apt update --error-on=any
-arm64_apt install --download-only --no-install-recommends "${library_packages[@]}" "${portable_packages[@]}" \
-    libcmocka-dev
+arm64_apt install --download-only --no-install-recommends "${library_packages[@]}" libsnappy-dev libcmocka-dev \
+    "libstdc++-$(aarch64-linux-gnu-gcc -dumpversion)-dev"
 for package in "$work"/archives/*.deb; do dpkg-deb --extract "$package" "$work/files"; done
 
 # An absolute link would lead out of the sysroot.

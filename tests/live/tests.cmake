@@ -81,6 +81,7 @@ live_test(replication/replication 10 features asan tsan)
 live_test(replication/kill 10 features asan tsan)
 live_test(harness/install 5 features release)
 live_test(harness/check 10 features)
+live_test(harness/up_script 10 features)
 live_test(dynamodb/limits_brief 5 features asan RUN dynamodb/limits Brief)
 live_test(dynamodb/limits 300 release RUN dynamodb/limits Full Hostile)
 

@@ -52,8 +52,8 @@ class SmallProject(unittest.TestCase):
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(Path(ROOT, name), self.root / name)
         self.write({"CMakeLists.txt": PROJECT, "CMakePresets.json": json.dumps(PRESETS), "build.sh": "",
-                    ".ci/packages.sh": "install_missing() { :; }", "code/first/a.c": "", "code/first/a.h": "",
-                    "code/second/b.c": "", "code/second/only.h": ""})
+                    ".ci/packages.sh": "require_linux() { :; }; install_missing() { :; }", "code/first/a.c": "",
+                    "code/first/a.h": "", "code/second/b.c": "", "code/second/only.h": ""})
         self.scripts(one="", two="", feature="")
 
     def write(self, files):
@@ -107,6 +107,7 @@ class SmallProject(unittest.TestCase):
 
     def test_packages_for_tests_are_installed_beside_the_build_and_before_any_test(self):
         self.write({"build.sh": f"touch {self.root}/built", ".ci/packages.sh": """check_packages=(client)
+            require_linux() { :; }
             install_missing() {
                 [[ ${2-} != client ]] || { until [[ -f built ]]; do sleep 0.1; done; sleep 1; touch installed; }
             }"""})
@@ -137,6 +138,13 @@ class SmallProject(unittest.TestCase):
             self.write({"check": f'#!/bin/sh\necho "check $1"; [ "$1" != "{failing}" ]'})
             done = subprocess.run([self.root / ".ci/run"], text=True, stdout=subprocess.PIPE, check=False)
             self.assertEqual((done.returncode, done.stdout), (status, "check \ncheck deep\n"))
+
+    def test_a_warning_is_shown_and_is_an_error_only_in_ci(self):
+        self.write({"build.sh": "echo 'a.c:1: warning: unused'; grep -q 'TIDEMARK_WERROR.*=OFF' CMakeCache.txt"})
+        plain = "env", "--unset=TIDEMARK_WERROR"
+        self.ends(subprocess.Popen([*plain, self.root / ".ci/run", "unit"], text=True, stdout=subprocess.PIPE), 1,
+                  "0 passed, 1 failed, 0 skipped")
+        self.assertIn("a.c:1: warning", self.ends(self.start("unit", before=plain), 0, "2 passed, 0 failed, 0 skipped"))
 
     def test_tests_inherit_nothing_from_the_caller(self):
         self.scripts(one=f"({SHOW_INHERITED}) >inherited; true")

@@ -1,0 +1,65 @@
+# SPDX-License-Identifier: Apache-2.0
+# Finds the tools and libraries of the build. One error names all that are missing, so that a user without apt can
+# install them in one step.
+set(missing "")
+
+macro(require variable description debian_package)
+  if(NOT ${variable})
+    string(APPEND missing "  ${description} (on Debian: ${debian_package})\n")
+  endif()
+endmacro()
+
+# Defines the target PkgConfig::NAME.
+macro(require_module name module debian_package)
+  if(PKG_CONFIG_FOUND)
+    pkg_check_modules(${name} QUIET IMPORTED_TARGET ${module})
+  endif()
+  require(${name}_FOUND ${module} ${debian_package})
+endmacro()
+
+# For a library that has no file for pkg-config. Sets NAME to the library's path, unless only its header is used.
+macro(require_header name header library debian_package)
+  find_path(${name}_HEADERS ${header})
+  set(found ${${name}_HEADERS})
+  if(found)
+    include_directories(SYSTEM ${found})
+    if(NOT "${library}" STREQUAL "")
+      find_library(${name} ${library})
+      set(found ${${name}})
+    endif()
+  endif()
+  string(TOLOWER ${name} lower_name)
+  require(found ${lower_name} ${debian_package})
+endmacro()
+
+find_package(PkgConfig QUIET)
+require(PKG_CONFIG_FOUND "pkg-config, without which most libraries cannot be found" pkgconf)
+find_program(PROTOC_C protoc-c)
+require(PROTOC_C protoc-c protobuf-c-compiler)
+
+require_module(UV libuv libuv1-dev)
+require_module(NGHTTP2 libnghttp2 libnghttp2-dev)
+require_module(PROTOBUF_C libprotobuf-c libprotobuf-c-dev)
+require_module(JANSSON jansson libjansson-dev)
+require_module(CYAML libcyaml libcyaml-dev)
+require_module(YAML yaml-0.1 libyaml-dev)
+require_module(ZLIB zlib zlib1g-dev)
+require_module(DEFLATE libdeflate libdeflate-dev)
+require_module(ZSTD libzstd libzstd-dev)
+require_module(EXPAT expat libexpat1-dev)
+require_module(SSL openssl libssl-dev)
+require_header(HTTP_PARSER http_parser.h http_parser libhttp-parser-dev)
+require_header(LEVELDB leveldb/c.h leveldb libleveldb-dev)
+require_header(UTHASH uthash.h "" uthash-dev)
+require_header(XXHASH xxhash.h "" libxxhash-dev)
+if(TIDEMARK_TESTS)
+  require_header(CMOCKA cmocka.h cmocka libcmocka-dev)
+endif()
+if(TIDEMARK_POSTGRESQL) # nothing links libpq, so this machine's header also serves a cross build
+  find_path(LIBPQ_HEADERS libpq-fe.h PATH_SUFFIXES postgresql pgsql NO_CMAKE_FIND_ROOT_PATH)
+  require(LIBPQ_HEADERS libpq libpq-dev)
+endif()
+
+if(missing)
+  message(FATAL_ERROR "Install these tools and libraries, with their development files:\n${missing}")
+endif()

@@ -185,7 +185,7 @@ class RunnerTest(unittest.TestCase):
     def uses_the_path(self, project, launcher, *program):
         """For a package without programs. The launcher comes first on the PATH, as under npx and in a venv."""
         tools, links = project.folder / "tools", project.folder / "links"
-        for folder, names in (tools, ("readlink", "node")), (links, (TIDEMARK,)):
+        for folder, names in (tools, ("readlink", "uname", "node")), (links, (TIDEMARK,)):
             folder.mkdir()
             for path in filter(None, map(shutil.which, names)):
                 (folder / os.path.basename(path)).symlink_to(path)
@@ -373,6 +373,38 @@ class Backend(RunnerTest):
             self.assertRegex(output, r"apt-get install gcc cmake .* libuv1-dev .* libxxhash-dev\n")
         output = project.run(*build, status=1, PYTHONPATH=backend, TIDEMARK_PROGRAMS=str(project.folder))
         self.assertIn("lacks tidemark, tidemark-region", output)
+
+
+@needs_node
+class Release(unittest.TestCase):
+    """The packages of a release, from two archives of this build. One is marked as another processor's."""
+
+    @classmethod
+    def setUpClass(cls):
+        prefix, cls.out = WORK / "archive", WORK / "release"
+        subprocess.run(["cmake", "--install", BUILD, "--prefix", prefix], check=True, stdout=subprocess.DEVNULL)
+        archives = []
+        for machine in 62, 183:
+            with open(prefix / "bin/tidemark", "r+b") as program:
+                os.pwrite(program.fileno(), machine.to_bytes(2, "little"), 18)  # e_machine
+            archives.append(shutil.make_archive(WORK / str(machine), "tar", prefix))
+        subprocess.check_output([sys.executable, "-B", CLIENTS / "python/backend/tidemark_pack.py", *archives, cls.out])
+
+    @needs_python
+    def test_pip_chooses_a_wheel_for_each_system(self):
+        project = Project("pip-release")
+        for ending, *options in ((rf"manylinux_2_\d+_{os.uname().machine}",), ("any", "--platform=macosx_14_0_arm64")):
+            self.assertRegex(project.run(sys.executable, "-m", "pip", "download", "--no-index", "--no-deps", *options,
+                                         "--find-links", self.out, "tidemark"), rf"Saved .*-{ending}\.whl")
+
+    def test_npm_installs_everywhere_and_runs_the_programs_of_this_machine(self):
+        project = Project("npm-release").with_npm(*self.out.glob("*.tgz"))
+        package = project.folder / "node_modules/tidemark"
+        self.assertEqual({"os", "cpu"} & json.loads((package / "package.json").read_text()).keys(), set())
+        self.assertCountEqual(os.listdir(package / "programs"), ["Linux-x86_64", "Linux-aarch64"])
+        self.assertIn(VERSION, project.run("node_modules/.bin/tidemark", "--version"))
+        self.assertIn(USA, project.run("node", "-e", "require('tidemark').start().then((c) => console.log(c.regions))"))
+        project.wait_clean()
 
 
 if os.environ.get("TIDEMARK_FROM_SOURCE"):

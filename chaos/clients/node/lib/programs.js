@@ -4,8 +4,11 @@
 'use strict';
 
 const fs = require('node:fs');
+const os = require('node:os');
 const path = require('node:path');
 const { TidemarkError } = require('./error.js');
+
+const MACHINES = new Map([['x64', 'x86_64'], ['arm64', 'aarch64']]);
 
 /**
  * tidemark-region must lie beside the program. That tells it from the launchers of the npm and pip packages.
@@ -28,15 +31,19 @@ function programIn(folder) {
  */
 function findProgram(choice = process.env.TIDEMARK_PROGRAMS) {
   const named = choice !== 'none' && choice;
-  const folders = named ? [named] : [path.join(__dirname, '..', 'programs'), ...(process.env.PATH ?? '').split(':')];
+  const packed = path.join(__dirname, '..', 'programs');
+  // A release's package has a folder for each kind of machine, as uname names it. Node 18.8 lacks os.machine().
+  const released = path.join(packed, `${os.type()}-${MACHINES.get(process.arch)}`);
+  const folders = named ? [named] : [packed, released, ...(process.env.PATH ?? '').split(':')];
   for (const folder of folders) {
     const program = programIn(folder);
     if (program) return program;
   }
   throw new TidemarkError(named
     ? `${named} does not hold the programs tidemark and tidemark-region.`
-    : 'This package has no programs, and none are on the PATH. ' +
-      'Install Tidemark, or set TIDEMARK_PROGRAMS to their directory.');
+    : 'This package has no programs for this machine, and none are on the PATH. ' +
+      'Install Tidemark, or set TIDEMARK_PROGRAMS to their directory. ' +
+      'On macOS and Windows, use a container: see docs/start/macos-and-windows.md.');
 }
 
 module.exports = { findProgram };

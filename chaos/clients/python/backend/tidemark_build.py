@@ -94,18 +94,22 @@ def _write_wheel(path: Path, contents: dict[str, bytes]) -> None:
 
 def build_wheel(wheel_directory: str, config_settings: Mapping[str, Any] | None = None,
                 metadata_directory: str | None = None) -> str:
+    with tempfile.TemporaryDirectory(prefix="tidemark-build-") as scratch:
+        return pack_wheel(Path(wheel_directory), _find_programs(config_settings, Path(scratch)))
+
+
+def pack_wheel(out: Path, programs: Mapping[str, Path], system: str = "linux") -> str:
+    """Returns the wheel's name. `system` begins its platform tag."""
     files = _files_under(PROJECT, "tidemark")
     if source := _find_source():
         files[f"{NAME}.dist-info/LICENSE"] = source / "LICENSE"
-    with tempfile.TemporaryDirectory(prefix="tidemark-build-") as scratch:
-        programs = _find_programs(config_settings, Path(scratch))
-        tag = f"py3-none-linux_{machine_of(programs['tidemark'])}" if programs else "py3-none-any"
-        contents = {f"tidemark/programs/{name}": file.read_bytes() for name, file in programs.items()}
+    tag = f"py3-none-{system}_{machine_of(programs['tidemark'])}" if programs else "py3-none-any"
+    contents = {f"tidemark/programs/{name}": file.read_bytes() for name, file in programs.items()}
     contents.update({name: file.read_bytes() for name, file in files.items()})
     about = f"Wheel-Version: 1.0\nGenerator: tidemark_build\nRoot-Is-Purelib: {str(not programs).lower()}\nTag: {tag}\n"
     for name, text in ("METADATA", METADATA), ("WHEEL", about), ("entry_points.txt", ENTRY_POINTS):
         contents[f"{NAME}.dist-info/{name}"] = text.encode()
-    _write_wheel(Path(wheel_directory, f"{NAME}-{tag}.whl"), contents)
+    _write_wheel(out / f"{NAME}-{tag}.whl", contents)
     return f"{NAME}-{tag}.whl"
 
 

@@ -4,6 +4,7 @@
 from __future__ import annotations
 
 import os
+import re
 import shutil
 import subprocess
 from pathlib import Path
@@ -49,6 +50,19 @@ def install(build: Path, scratch: Path) -> Path:
     subprocess.run(["cmake", "--install", build, "--strip", "--prefix", prefix], env=environment, check=True,
                    stdout=subprocess.DEVNULL)
     return next(prefix.rglob(PROGRAMS[-1])).parent
+
+
+def unpack(archive: Path, folder: Path) -> Path:
+    """Unpacks a portable archive into a new folder. Gives the directory of the programs."""
+    folder.mkdir()
+    subprocess.run(["tar", "-xf", archive.resolve(), "-C", folder], check=True)
+    return next(folder.rglob(PROGRAMS[-1])).parent
+
+
+def manylinux_of(folder: Path) -> str:
+    """The start of a wheel's platform tag for portable programs. It names the newest glibc that they ask for."""
+    minors = (int(minor) for name in PROGRAMS for minor in re.findall(rb"GLIBC_2\.(\d+)", (folder / name).read_bytes()))
+    return f"manylinux_2_{max(minors)}"
 
 
 def compile_source(source: Path, scratch: Path) -> Path:

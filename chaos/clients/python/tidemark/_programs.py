@@ -26,4 +26,5 @@ def find_program(named: StrPath | None = None) -> str:
     if named:
         raise TidemarkError(f"{named} does not hold the programs tidemark and tidemark-region.")
     raise TidemarkError("This package has no programs, and none are on the PATH. "
-                        "Install Tidemark, or set TIDEMARK_PROGRAMS to their directory.")
+                        "Install Tidemark, or set TIDEMARK_PROGRAMS to their directory. "
+                        "On macOS and Windows, use a container: see docs/start/macos-and-windows.md.")

@@ -1,0 +1,40 @@
+#!/bin/bash
+# SPDX-License-Identifier: Apache-2.0
+# Makes all files of a release in build/dist, with their checksums in SHA256SUMS. It publishes nothing.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../.."
+. .ci/packages.sh
+version=$(sed -nE 's/^project\(tidemark VERSION ([0-9.]+) .*/\1/p' CMakeLists.txt)
+
+refuse() {
+    printf '%s\n' "$@" >&2
+    exit 2
+}
+
+[[ $# == 0 || $* == "v$version" ]] ||
+    refuse "Usage: chaos/package/release.sh [TAG]" "Makes a release in build/dist. This tree's TAG is v$version."
+if [[ $(uname -m) != x86_64 ]] || ! grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
+    refuse "A release is built on Debian 12 for x86-64, whose libraries need no glibc newer than 2.34. Try:" \
+        '  docker run --rm --platform linux/amd64 -v "$PWD:/source" debian:12 /source/chaos/package/release.sh'
+fi
+
+umask 022
+arm=build/portable-aarch64 unfinished=build/dist.unfinished
+rm -rf build/dist $unfinished
+mkdir -p $unfinished
+command -v npm >/dev/null || release_packages+=(npm)
+install_missing build/packages.log "${release_packages[@]}"
+
+chaos/package/guided.sh
+
+chaos/package/sysroot.sh
+cmake --preset portable -B $arm --toolchain "$PWD/chaos/package/aarch64.cmake"
+cmake --build $arm --target clean # the sysroot's files keep their old dates, so ninja would miss an update
+cmake --build $arm --target package
+
+cp build/guided/tidemark_"$version"_*.deb {build/guided,$arm}/tidemark-"$version"-linux-*.tar.gz $unfinished
+/usr/bin/python3 -B chaos/clients/python/backend/tidemark_pack.py $unfinished/*.tar.gz $unfinished >/dev/null
+(cd $unfinished && sha256sum tidemark* >SHA256SUMS)
+mv $unfinished build/dist
+echo "Tidemark $version is in build/dist:"
+ls -1sh build/dist

@@ -1,15 +1,20 @@
 # SPDX-License-Identifier: Apache-2.0
 # A Tidemark cluster in one container: see docs/start/install.md.
+# /opt/tidemark is the portable build, for other images to copy: see docs/start/macos-and-windows.md.
 FROM debian:12-slim AS build
 WORKDIR /source
 COPY .ci/packages.sh .ci/
 RUN bash -c '. .ci/packages.sh && install_missing /tmp/packages.log "${build_packages[@]}" "${deb_packages[@]}" \
-    "${postgresql_packages[@]}"'
+    "${portable_packages[@]}" "${postgresql_packages[@]}"'
 COPY . .
-RUN cmake --preset release -DTIDEMARK_POSTGRESQL=ON && cmake --build build/release --target package
+RUN cmake --preset portable && cmake --build build/portable --target package \
+    && mkdir /opt/tidemark && tar -xf build/portable/tidemark-*.tar.gz --strip-components=1 -C /opt/tidemark
+# The same objects, linked with Debian's shared libraries.
+RUN cmake --preset portable -DTIDEMARK_PORTABLE=OFF && cmake --build build/portable --target package
 
 FROM debian:12-slim
-COPY --from=build /source/build/release/tidemark_*.deb /tmp/
+COPY --from=build /opt/tidemark /opt/tidemark
+COPY --from=build /source/build/portable/tidemark_*.deb /tmp/
 RUN apt-get update \
     && apt-get install -y --no-install-recommends /tmp/tidemark_*.deb libpq5 \
     && apt-get clean \

@@ -67,7 +67,9 @@ long_run(on_postgresql ${live}/replication/on_engine.py postgresql)
 long_run(on_copies ${live}/replication/on_engine.py copies)
 long_run(copies TIDEMARK_COPIES=all ${live}/replication/copies_test.py)
 
-# Packages. The last two need root.
+# Packages. All but the first need root.
 long_run(pip_from_source TIDEMARK_FROM_SOURCE=1 ${live}/clients/helpers_test.py FromSource)
 long_run(chart PYTHONPATH=${here}/live:${here}/package ${live}/harness/chart/cases.py)
-add_custom_target(clean_roots COMMAND ${here}/package/run.sh USES_TERMINAL) # builds the presets release and portable
+foreach(name clean_roots from_source) # they make their own builds
+  add_custom_target(${name} COMMAND ${here}/package/run.sh ${name} USES_TERMINAL)
+endforeach()

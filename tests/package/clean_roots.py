@@ -1,10 +1,13 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The .deb, the archive and the containers, on clean Debian systems, as an ordinary user without a compiler.
+"""The files of a release and the containers, on clean Debian systems, as an ordinary user without a compiler.
 
-run.sh makes the packages and starts this test. The clean systems are kept in build/release/roots."""
+run.sh makes the release and starts this test. The clean systems are kept in build/roots."""
 
+import functools
+import json
 import os
+import re
 import shlex
 import shutil
 import signal
@@ -17,21 +20,55 @@ import yaml
 
 import dockerfile
 from harness.install_test import Installed
-from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, TIDEMARK, USA, item, main, wait_until
+from harness.manual_test import blocks
+from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, item, main, wait_until
 from lib.processes import children_of
-from roots import Root, bootstrap, run
+from roots import CACHE, Root, run
 
-CACHE = Path(BUILD, "roots").absolute()
+DIST = Path(ROOT, "build/dist")
 USER = "tester"
+PROJECT = f"/home/{USER}/project"
 ARCHIVE_PREFIX = f"/home/{USER}/my tools: tidemark"
+CONTAINER = "unshare", "--net", "--pid", "--kill-child", "sh", "-ec", 'ip link set lo up; exec "$@"', "start"
 
 
 def scratch(test_class, parent=None):
     return Path(test_class.enterClassContext(tempfile.TemporaryDirectory(prefix="tidemark-package-", dir=parent)))
 
 
-def compilers(root):
-    return [name for name in ("cc", "gcc", "clang") if os.path.lexists(root.path(f"/usr/bin/{name}"))]
+@functools.cache
+def image_of(folder):
+    work = unittest.enterModuleContext(tempfile.TemporaryDirectory(prefix="image-", dir=CACHE))
+    return dockerfile.build(Path(ROOT, folder), Path(work))
+
+
+def example(page, containing):
+    """The one block of a page of the manual that contains this text."""
+    text, = (block.text for block in blocks(Path(ROOT, page)) if containing in block.text)
+    return text
+
+
+def add_project(root, folders):
+    """Gives the user a project with the manual's examples. Jest and the AWS SDK lie in the folder above it."""
+    root.run("useradd", "--create-home", USER)
+    project = root.path(PROJECT)
+    shutil.copytree(Path(ROOT, "chaos/clients/examples"), project)
+    run("cp", "--archive", Path(ROOT, "tests/live/programs/runners/node_modules"), project.parent)
+    for name, source in folders.items():
+        shutil.copytree(source, project / name, dirs_exist_ok=True)
+    (project / "package.json").write_text(json.dumps({"private": True, "scripts": {"test": "jest points.test.js"}}))
+    root.run("chown", "--recursive", f"{USER}:", PROJECT)
+
+
+class Checksums(unittest.TestCase):
+    def test_they_cover_each_file_that_the_manual_lists(self):
+        checked = run("env", f"--chdir={DIST}", "LC_ALL=C", "sha256sum", "--check", "SHA256SUMS")
+        names = [line.removesuffix(": OK") for line in checked.splitlines()]
+        self.assertCountEqual([*names, "SHA256SUMS"], os.listdir(DIST))
+        version = run(TIDEMARK, "--version").split()[-1]
+        listed = re.findall(r"`(tidemark[-_]VERSION.*?)`", Path(ROOT, "docs/start/install.md").read_text())
+        self.assertCountEqual(names, {name.replace("VERSION", version).replace("CPU", cpu)
+                                      for name in listed for cpu in ("x86_64", "aarch64")})
 
 
 class InCleanRoot(Installed):
@@ -39,10 +76,10 @@ class InCleanRoot(Installed):
 
     @classmethod
     def setUpClass(cls):
-        cls.root = Root.copy_of(bootstrap(CACHE, cls.release), scratch(cls, CACHE) / "root")
+        cls.root = Root.copy_of(cls.release, scratch(cls, CACHE) / "root")
         cls.root.run("useradd", "--create-home", USER)
         prefix = cls.install()
-        assert not compilers(cls.root)
+        assert not cls.root.compilers()
         cls.prefix, cls.work = cls.root.path(prefix), scratch(cls) / "shared"
         cls.work.mkdir()
         cls.program = cls.work / "tidemark"
@@ -56,9 +93,8 @@ class DebOn12(InCleanRoot, unittest.TestCase):
 
     @classmethod
     def install(cls):
-        shutil.copy(*Path(ROOT).glob("build/release/tidemark_*.deb"), cls.root.path("/tmp/tidemark.deb"))
-        cls.root.run("apt-get", "update")
-        cls.root.run("apt-get", "install", "-y", "--no-install-recommends", "/tmp/tidemark.deb")
+        shutil.copy(*DIST.glob("*.deb"), cls.root.path("/tmp/tidemark.deb"))
+        cls.root.install("/tmp/tidemark.deb")
         return "/usr"
 
     @classmethod
@@ -68,12 +104,16 @@ class DebOn12(InCleanRoot, unittest.TestCase):
         assert not left, f"The removed package has left {left}"
 
 
+class DebOn13(DebOn12):
+    release = 13
+
+
 class ArchiveOn12(InCleanRoot, unittest.TestCase):
     release = 12
 
     @classmethod
     def install(cls):
-        shutil.copy(*Path(ROOT).glob("build/portable/tidemark-*.tar.gz"), cls.root.path("/tmp/tidemark.tar.gz"))
+        shutil.copy(*DIST.glob("*-x86_64.tar.gz"), cls.root.path("/tmp/tidemark.tar.gz"))
         cls.root.run("mkdir", ARCHIVE_PREFIX, user=USER)
         cls.root.run("tar", "-xf", "/tmp/tidemark.tar.gz", "--strip-components=1", "-C", ARCHIVE_PREFIX, user=USER)
         return ARCHIVE_PREFIX
@@ -106,14 +146,85 @@ class ArchiveOn13(ArchiveOn12):
     release = 13
 
 
+class ArchiveOnArm(Installed, unittest.TestCase):
+    """Runs on this machine. Each program is replaced by a script that runs it under qemu."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.work, cls.prefix = scratch(cls), scratch(cls)
+        run("tar", "-xf", *DIST.glob("*-aarch64.tar.gz"), "--strip-components=1", "-C", cls.prefix)
+        for program in [link.resolve() for link in cls.prefix.glob("bin/*")]:
+            command = "qemu-aarch64", "-L", f"{ROOT}/build/sysroot-arm64", str(program.rename(f"{program}.arm"))
+            program.write_text(f'#!/bin/sh\nexec {shlex.join(command)} "$@"\n')
+            program.chmod(0o755)
+        cls.program = cls.prefix / "bin/tidemark"
+
+
+class HelpersOn13(unittest.TestCase):
+    """The manual's first test loses a Region, with nothing of Tidemark but the npm or the pip package."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.root = Root.copy_of(13, scratch(cls, CACHE) / "root")
+        cls.root.install("npm", "python3-venv", "python3-pytest", "python3-boto3")
+        assert not cls.root.compilers()
+        add_project(cls.root, {"dist": DIST})
+        cls.npm_install, cls.pip_install = example("docs/start/install.md", "--find-links").splitlines()
+
+    def shell(self, *lines):
+        return self.root.run("sh", "-ec", "\n".join(lines), user=USER, directory=PROJECT)
+
+    def test_npm(self):
+        self.assertRegex(self.shell("export npm_config_offline=true", self.npm_install, "npx tidemark --version",
+                                    "npx jest jest.test.js"), r"Tests: +1 passed, 1 total")
+
+    def test_pip(self):
+        self.assertIn("= 1 passed", self.shell("python3 -m venv --system-site-packages venv", ". venv/bin/activate",
+                                               self.pip_install, "tidemark --version",
+                                               "python -m pytest test_orders.py"))
+
+
+class OwnImage(unittest.TestCase):
+    """A user's image gets Tidemark by the manual's two lines. Its commands run in a network with only loopback."""
+
+    PAGE = "docs/start/macos-and-windows.md"
+
+    @classmethod
+    def setUpClass(cls):
+        source = scratch(cls)
+        (source / "Dockerfile").write_text(
+            "FROM debian:13-slim\nRUN apt-get update && apt-get install -y --no-install-recommends npm\n" +
+            example(cls.PAGE, "COPY --from"))
+        cls.image = dockerfile.build(source, scratch(cls, CACHE), {"tidemark": image_of(".")})
+        assert not cls.image.root.compilers()
+        add_project(cls.image.root, {".": Path(ROOT, "tests/package/project"),
+                                     "CLONE/chaos/clients/node": Path(ROOT, "chaos/clients/node")})
+        cls.image.user, cls.image.directory = USER, PROJECT
+        cls.explore, cls.drill = (line.partition(" my-tests ")[2]
+                                  for line in example(cls.PAGE, "tidemark explore").splitlines()[1:])
+
+    def shell(self, script):
+        return run(*CONTAINER, *self.image.command(["sh", "-c", f'{script}; echo "exit code $?"']))
+
+    def test_explore_finds_a_bug(self):
+        self.assertRegex(self.shell(self.explore), r"(?s)1 finding.*points are added once.*lost-answer@.*exit code 1\n")
+
+    def test_a_drill_measures_a_failover(self):
+        self.assertRegex(self.shell(self.drill), r"(?s)Failover \d.*drill: pass.*exit code 0\n")
+
+    def test_a_helper_without_programs_starts_a_cluster(self):
+        pack = example(self.PAGE, "npm pack").splitlines()[0].replace("CLONE", "./CLONE")
+        self.assertRegex(self.shell(f"export npm_config_offline=true; {pack} && npx jest jest.test.js"),
+                         r"(?s)Tests: +1 passed, 1 total.*exit code 0\n")
+
+
 class Compose(unittest.TestCase):
     """The services of compose.yaml share a network that has only loopback. `tidemark up` is process 1."""
 
     @classmethod
     def setUpClass(cls):
         cls.services = yaml.safe_load(Path(ROOT, "compose.yaml").read_text())["services"]
-        cls.images = {name: dockerfile.build(Path(ROOT, service["build"]), CACHE, scratch(cls, CACHE))
-                      for name, service in cls.services.items()}
+        cls.images = {name: image_of(service["build"]) for name, service in cls.services.items()}
         for image in cls.images.values():
             # A server that listens on 127.0.0.1 alone is not reached by this name.
             image.root.path("/etc/hosts").write_text("127.0.0.1 localhost\n127.0.0.2 tidemark\n")
@@ -128,10 +239,9 @@ class Compose(unittest.TestCase):
 
     def test_the_shop_works_beside_a_healthy_container(self):
         image = self.images["tidemark"]
-        self.assertEqual(compilers(image.root), [])
+        self.assertEqual(image.root.compilers(), [])
         container = self.enterContext(subprocess.Popen(
-            ["unshare", "--net", "--pid", "--kill-child", "sh", "-ec", 'ip link set lo up; exec "$@"', "start",
-             *self.command("tidemark")], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
+            [*CONTAINER, *self.command("tidemark")], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
         self.addCleanup(container.kill)
         self.first_process, = wait_until("the container has a process", lambda: children_of(container.pid))
         health = image.programs["HEALTHCHECK"]

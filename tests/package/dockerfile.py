@@ -13,7 +13,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from roots import Root, bootstrap, run
+from roots import PATH, Root, run
 
 
 @dataclass
@@ -61,16 +61,18 @@ def copy_files(origin: Path, pattern: str, folder: Path) -> None:
             shutil.copy(source, folder)
 
 
-def build(source: Path, cache: Path, work: Path) -> Image:
-    """The last stage of source/Dockerfile. The stages are made in `work`, from the systems in `cache`."""
+def build(source: Path, work: Path, images: Mapping[str, Image] | None = None) -> Image:
+    """The last stage of source/Dockerfile. The stages are made in `work`, and may copy from `images`."""
     context = copy_context(source, work / "context")
-    stages: dict[str, Image] = {}
+    stages = dict(images or {})
     for word, rest in instructions(source / "Dockerfile"):
         if word == "FROM" and (form := re.fullmatch(r"debian:(\d+)-slim(?: AS (\w+))?", rest)):
             number = str(len(stages))
-            image = stages[form[2] or number] = Image(Root.copy_of(bootstrap(cache, int(form[1])), work / number))
-        elif word == "COPY" and (form := re.fullmatch(r"(?:--from=(\w+) )?(\S+) (\.|\S*/)", rest)):
-            copy_files(stages[form[1]].root.folder if form[1] else context, form[2], image.folder(form[3]))
+            image = stages[form[2] or number] = Image(Root.copy_of(int(form[1]), work / number))
+        elif word == "COPY" and (form := re.fullmatch(r"(?:--from=(\w+) )?(\S+) (\S+)", rest)):
+            origin = stages[form[1]].root.folder if form[1] else context
+            assert form[3][-1] in "./" or (origin / form[2].lstrip("/")).is_dir(), f"This test cannot rename: {rest}"
+            copy_files(origin, form[2], image.folder(form[3]))
         elif word == "RUN":
             run(*image.command(["/bin/sh", "-c", rest]))
         elif word == "WORKDIR":
@@ -78,7 +80,8 @@ def build(source: Path, cache: Path, work: Path) -> Image:
             image.directory = os.path.join(image.directory, rest)
         elif word == "USER":
             image.user = rest
-        elif word == "ENV" and "$" not in rest:
+        elif word == "ENV" and "$" not in rest.replace("$PATH", ""):
+            rest = rest.replace("$PATH", image.environment.get("PATH", PATH))
             image.environment.update(pair.partition("=")[::2] for pair in shlex.split(rest))
         elif word in ("ENTRYPOINT", "CMD"):
             image.programs[word] = json.loads(rest)

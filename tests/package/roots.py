@@ -4,20 +4,30 @@
 Each command mounts what it needs in a mount namespace of its own. No mount outlives its command, so a root is an
 ordinary folder that is safe to copy and to remove. All of this needs root."""
 
+import os
 import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
 
+CACHE = Path(__file__).resolve().parents[2] / "build/roots"
 CODENAMES = {12: "bookworm", 13: "trixie"}
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 PRIVATE_MOUNTS = ("unshare", "--mount", "--propagation", "private")
+# pivot_root, as in a container: after a mere chroot, the kernel refuses the user namespaces that Chromium needs.
 ENTER = """
 root=$1 user=$2 shared=$3
 shift 3
-mount -t proc proc "$root/proc"
+mount --bind "$root" "$root"
+cd "$root"
+mount -t proc proc proc
+mount -t sysfs -o ro sysfs sys
+mount -t tmpfs tmpfs dev/shm
+mount -t devpts -o newinstance,ptmxmode=666 devpts dev/pts
 [ -z "$shared" ] || mount --bind --mkdir "$shared" "$root$shared"
-exec chroot --userspec="$user" "$root" "$@"
+pivot_root . mnt
+umount --lazy /mnt
+exec chroot --userspec="$user" / "$@"
 """
 
 
@@ -35,9 +45,9 @@ def mirror() -> str:
     return found[0]
 
 
-def bootstrap(cache: Path, release: int) -> Path:
+def bootstrap(release: int) -> Path:
     """A minimal system of that release. It is made once, and is then only copied."""
-    done, unfinished = cache / f"debian-{release}", cache / f"debian-{release}.unfinished"
+    done, unfinished = CACHE / f"debian-{release}", CACHE / f"debian-{release}.unfinished"
     if not done.exists():
         shutil.rmtree(unfinished, ignore_errors=True)
         unfinished.mkdir(parents=True)
@@ -54,11 +64,14 @@ class Root:
         self.folder = folder
 
     @classmethod
-    def copy_of(cls, system: Path, folder: Path) -> "Root":
-        """The copy resolves names as this machine does, so that its apt finds the same mirror."""
-        run("cp", "--archive", "--reflink=auto", system, folder)
+    def copy_of(cls, release: int, folder: Path) -> "Root":
+        """Copies a clean Debian. It resolves names as this machine does, so that its apt finds the same mirror."""
+        run("cp", "--archive", "--reflink=auto", bootstrap(release), folder)
         for name in ("hosts", "resolv.conf"):
             shutil.copy(Path("/etc", name), folder / "etc")
+        policy = folder / "usr/sbin/policy-rc.d"  # keeps packages from starting their services
+        policy.write_text("#!/bin/sh\nexit 101\n")
+        policy.chmod(0o755)
         return cls(folder)
 
     def path(self, inside: str) -> Path:
@@ -71,5 +84,12 @@ class Root:
         return [*PRIVATE_MOUNTS, "sh", "-ec", ENTER, "enter", str(self.folder), user, shared,
                 "/usr/bin/env", "--ignore-environment", f"--chdir={directory}", *variables, *arguments]
 
-    def run(self, *arguments: str, user: str = "root") -> str:
-        return run(*self.command(arguments, user))
+    def run(self, *arguments: str, user: str = "root", directory: str = "/") -> str:
+        return run(*self.command(arguments, user, directory))
+
+    def install(self, *packages: str) -> None:
+        self.run("apt-get", "update")
+        self.run("apt-get", "install", "-y", "--no-install-recommends", *packages)
+
+    def compilers(self) -> list[str]:
+        return [name for name in ("cc", "gcc", "clang") if os.path.lexists(self.path(f"/usr/bin/{name}"))]

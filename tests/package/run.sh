@@ -1,8 +1,9 @@
 #!/bin/bash
 # SPDX-License-Identifier: Apache-2.0
-# Makes the .deb and the archive, and tests them and the containers on clean Debian systems.
+# Tests on clean Debian systems. Each runs all its classes, or those named.
 #
-#   tests/package/run.sh [CLASS...]     all of clean_roots.py, or the classes named
+#   tests/package/run.sh clean_roots [CLASS...]    makes a release, and tests its files and the containers
+#   tests/package/run.sh from_source [CLASS...]    ./up and ./check
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 if ((EUID != 0)); then
@@ -11,12 +12,16 @@ if ((EUID != 0)); then
 fi
 . .ci/packages.sh
 mkdir -p build
-install_missing build/packages.log "${build_packages[@]}" "${deb_packages[@]}" "${portable_packages[@]}" \
-    "${postgresql_packages[@]}" debootstrap iproute2 python3-yaml
-
-rm -f build/release/tidemark_*.deb build/portable/tidemark-*.tar.gz
-for preset in release portable; do
-    cmake --preset $preset -DTIDEMARK_POSTGRESQL=ON
-    cmake --build build/$preset --target package
-done
-TIDEMARK_BUILD=build/release PYTHONPATH=tests/live /usr/bin/python3 -B tests/package/clean_roots.py "$@"
+install_missing build/packages.log "${build_packages[@]}" debootstrap git iproute2 python3-yaml
+case ${1:-} in
+clean_roots)
+    install_missing build/packages.log qemu-user ca-certificates
+    chaos/package/release.sh
+    (cd tests/live/programs/runners && npm ci --no-fund --no-audit)
+    ;;
+from_source) ;;
+*) echo "Usage: $0 clean_roots|from_source [CLASS...]" >&2 && exit 2 ;;
+esac
+cmake --preset release
+cmake --build build/release
+TIDEMARK_BUILD=build/release PYTHONPATH=tests/live /usr/bin/python3 -B "tests/package/$1.py" "${@:2}"

@@ -11,5 +11,5 @@ export default [
   { files: BROWSER, languageOptions: { globals: globals.browser } },
   { ignores: BROWSER, languageOptions: { globals: globals.nodeBuiltin } },
   { files: ['**/*.js'], ignores: BROWSER, languageOptions: { sourceType: 'commonjs', globals: globals.node } },
-  { files: ['**/jest.test.js', '**/runners/suite/*.js'], languageOptions: { globals: globals.jest } },
+  { files: ['**/{jest,points}.test.js', '**/runners/suite/*.js'], languageOptions: { globals: globals.jest } },
 ];

@@ -22,6 +22,8 @@ set(TIDEMARK_SANITIZE "" CACHE STRING "Passed to -fsanitize, such as address,und
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wno-sign-conversion -Wshadow -Wswitch-enum
                     -Wmissing-prototypes -Wstrict-prototypes -Wvla -fno-omit-frame-pointer
                     -fvisibility=hidden)
+# Our integer constants are enumerators. Newer clang warns when one meets a double, which only C++ deprecates.
+add_compile_options($<$<C_COMPILER_ID:Clang>:-Wno-enum-float-conversion>)
 # A hash table without memory ends the program as every other allocation does, not by exit().
 add_compile_options("-Duthash_fatal(message)=abort()")
 if(TIDEMARK_WERROR)

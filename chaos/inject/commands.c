@@ -211,7 +211,7 @@ void commands_setting(struct inject *inject, const struct region_process *region
     set(inject, &wanted, value.ms > 0);
     if (value.ms == 0)
         commands_end(inject, region, wanted.verb, NULL, command);
-    tell_again(inject, region, TOPIC_SETTING + setting, false);
+    tell_again(inject, region, topic_of_setting(setting), false);
 }
 
 void commands_zone(struct inject *inject, const struct region_process *region, uint8_t part_bit,

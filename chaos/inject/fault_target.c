@@ -336,7 +336,7 @@ static void ask_setting(struct fault_target *target, enum setting setting)
     }
     struct setting_value value = target->region->settings[setting];
     target->asked_ms = value.ms;
-    ask(target, TOPIC_SETTING + setting, setting_info(setting)->route,
+    ask(target, topic_of_setting(setting), setting_info(setting)->route,
         json_pack("{s:I, s:o*}", "ms", (json_int_t)value.ms, "percent",
                   value.percent > 0 ? json_integer(value.percent) : NULL));
 }

@@ -107,6 +107,11 @@ enum topic {
     TOPIC_CUT
 };
 
+static inline enum topic topic_of_setting(enum setting setting)
+{
+    return (enum topic)(TOPIC_SETTING + (int)setting);
+}
+
 struct fault_target {
     struct inject *inject;
     uint8_t index;

@@ -281,7 +281,7 @@ struct setting_value fault_target_setting(const struct fault_target *target, enu
 static void setting_changed(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
-        fault_target_changed(target, TOPIC_SETTING + setting_of(fault));
+        fault_target_changed(target, topic_of_setting(setting_of(fault)));
 }
 
 static void setting_evidence(struct fault *fault)

@@ -43,12 +43,12 @@ static inline enum throttle_reason throttle_reason_of(bool index, bool write,
 
 static inline enum throttle_limit throttle_reason_limit(enum throttle_reason reason)
 {
-    return (enum throttle_limit)(reason % THROTTLE_LIMIT_COUNT);
+    return (enum throttle_limit)((unsigned)reason % THROTTLE_LIMIT_COUNT);
 }
 
 static inline bool throttle_reason_is_write(enum throttle_reason reason)
 {
-    return reason / THROTTLE_LIMIT_COUNT % 2 == 1;
+    return (unsigned)reason / THROTTLE_LIMIT_COUNT % 2 == 1;
 }
 
 static inline bool throttle_reason_is_index(enum throttle_reason reason)

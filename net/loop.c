@@ -211,6 +211,8 @@ void loop_run(struct loop *loop)
     loop_update_time(loop);
     while (!loop->stopping)
         uv_run(&loop->uv, UV_RUN_DEFAULT);
+    /* Send the last round's output. Since libuv 1.45, no prepare phase follows a timer's stop. */
+    run_tasks(loop, &loop->tasks);
 }
 
 void loop_stop(struct loop *loop)

@@ -70,7 +70,7 @@ void loop_on_round(struct loop *loop, void (*round)(void *context), void *contex
 void loop_wake_at(struct loop *loop, uint64_t mono_ns);
 /* SIGINT and SIGTERM. Without it they end the process. */
 void loop_on_signal(struct loop *loop, void (*on_signal)(void *context, int signal), void *context);
-/* Runs until loop_stop. */
+/* Runs until loop_stop, and then runs the tasks that are still queued. */
 void loop_run(struct loop *loop);
 void loop_stop(struct loop *loop);
 /* Re-reads the clocks now, for code that ran long. */

@@ -218,12 +218,45 @@ static void test_a_long_copy_serves_the_hook_and_takes_a_spare(void **state)
     uv_sem_destroy(&served);
 }
 
+struct last_round {
+    struct loop loop;
+    struct loop_task input, output;
+    bool sent;
+};
+
+static void respond_and_stop(struct loop_task *task)
+{
+    struct last_round *last = container_of(task, struct last_round, input);
+    loop_soon(&last->loop, &last->output);
+    loop_stop(&last->loop);
+}
+
+static void send_response(struct loop_task *task)
+{
+    container_of(task, struct last_round, output)->sent = true;
+}
+
+static void test_a_stop_loses_no_output(void **state)
+{
+    (void)state;
+    struct last_round last = {0};
+    loop_init(&last.loop);
+    loop_task_init(&last.input, respond_and_stop);
+    loop_task_init(&last.output, send_response);
+    loop_after_input(&last.loop, &last.input);
+    loop_wake_at(&last.loop, 0);
+    loop_run(&last.loop);
+    assert_true(last.sent);
+    loop_deinit(&last.loop);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_tasks_follow_the_hook),
         cmocka_unit_test(test_the_deadline_wakes),
         cmocka_unit_test(test_signals),
+        cmocka_unit_test(test_a_stop_loses_no_output),
         cmocka_unit_test(test_a_thread_stands_in_during_a_long_step),
         cmocka_unit_test(test_a_long_copy_serves_the_hook_and_takes_a_spare),
         cmocka_unit_test(test_spare_buffers),

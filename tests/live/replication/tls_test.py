@@ -193,7 +193,8 @@ class ByHand(unittest.TestCase):
         lines = Path(ROOT, "docs/examples/region-certificates.sh").read_text()
         subprocess.run(["bash", "-ec", f"""{lines}
             cp -r {EUROPE} expired && cp -r {EUROPE} foreign
-            openssl x509 -req -in {EUROPE}.csr -CA ca.crt -CAkey ca.key -days -1 -out expired/tls.crt
+            sign='openssl x509 -req -in {EUROPE}.csr -CA ca.crt -CAkey ca.key -out expired/tls.crt'
+            $sign -not_before 20200101000000Z -not_after 20200102000000Z || $sign -days -1 # for OpenSSL 3.0
             openssl x509 -req -in {EUROPE}.csr -key {EUROPE}/tls.key -out foreign/tls.crt"""],
                        cwd=cls.home, check=True, capture_output=True)
         cls.port = free_ports(4)

@@ -48,16 +48,25 @@ foreach(target cluster aws control run inject cli)
                             <chaos/cluster/cluster.h>)
 endforeach()
 
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # gcc would clear and copy structs with `rep`, which starts slowly
+  set(tuning -mmemset-strategy=unrolled_loop:64:noalign,vector_loop:512:noalign,libcall:-1:noalign
+             -mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign)
+endif()
+
+# Give each program its own link if there is a profile. gcc then inlines a Region's callbacks into net/, so a shared
+# unit would make the harness depend on a Region's code.
+if(TIDEMARK_PROFILE STREQUAL "use")
+  foreach(program tidemark tidemark-region tidemark-witness)
+    target_link_options(${program} PRIVATE ${tuning} LINKER:--gc-sections)
+  endforeach()
+  return()
+endif()
+
 # Each function gets a section of its own. --unique keeps apart static functions of one name.
 add_executable(hot_code ${hot_objects})
 set_target_properties(hot_code PROPERTIES LINKER_LANGUAGE C SUFFIX .o)
 target_link_options(hot_code PRIVATE -r -nostdlib -flinker-output=nolto-rel -ffunction-sections -fdata-sections
-                    LINKER:--unique,--no-gc-sections)
-if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64") # gcc would clear and copy structs with `rep`, which starts slowly
-  target_link_options(hot_code PRIVATE
-                      -mmemset-strategy=unrolled_loop:64:noalign,vector_loop:512:noalign,libcall:-1:noalign
-                      -mmemcpy-strategy=vector_loop:512:noalign,libcall:-1:noalign)
-endif()
+                    LINKER:--unique,--no-gc-sections ${tuning})
 
 # The object comes before the archives, so the linker takes only their other files.
 foreach(program tidemark tidemark-region tidemark-witness)

@@ -33,6 +33,8 @@ tm_archive(static_LEVELDB leveldb libleveldb-dev)
 tm_archive(static_LEVELDB snappy libsnappy-dev)
 tm_archive(static_LEVELDB stdc++ libstdc++-${gcc_major}-dev)
 list(APPEND static_CYAML PkgConfig::YAML)
+add_library(arc4random STATIC ${CMAKE_CURRENT_LIST_DIR}/arc4random.c)
+list(APPEND static_EXPAT arc4random)
 
 foreach(module UV NGHTTP2 PROTOBUF_C JANSSON YAML CYAML ZLIB DEFLATE ZSTD EXPAT SSL)
   set_property(TARGET PkgConfig::${module} PROPERTY INTERFACE_LINK_LIBRARIES ${static_${module}})

@@ -13,6 +13,7 @@ static void peer_reset(struct consensus *c, uint8_t index)
     struct peer *peer = &c->peers[index];
     consensus_snapshot_close(c, index);
     peer->next = last_index(c) + 1;
+    peer->voted_with = 0;
     peer->match = peer->installed = peer->received = peer->told = peer->round = 0;
     peer->probing = peer->beat = true;
     peer->full = peer->quiesced = false;
@@ -34,7 +35,7 @@ void consensus_leader_beat(struct consensus *c)
     each_peer(c, peer) c->peers[peer].beat = true;
 }
 
-void consensus_lead(struct consensus *c)
+void consensus_lead(struct consensus *c, const struct consensus_message *vote)
 {
     lifecycle_move(&c->role, CONSENSUS_LEADER);
     consensus_trace(c, TRACE_INFO, "leads from %llu", (unsigned long long)last_index(c) + 1);
@@ -52,8 +53,16 @@ void consensus_lead(struct consensus *c)
         at->standing = CONSENSUS_FULL;
         at->rejoin_index = at->rejoin_incarnation = 0;
         at->heard_ns = c->now;
+        at->round_trip_ns = c->round_trip_ns;
         peer_reset(c, peer);
     }
+    /* Send the voter its entries at once. Probing would add up to two round trips to a failover. */
+    if (consensus_log_has(&c->log, vote->last_index, vote->last_term)) {
+        c->peers[vote->source].next = vote->last_index + 1;
+        c->peers[vote->source].voted_with = vote->last_index;
+        c->peers[vote->source].probing = false;
+    }
+    c->elections_failed = 0;
     c->term_start = last_index(c) + 1;
     consensus_leader_noop(c);
     consensus_leader_beat(c);
@@ -62,6 +71,9 @@ void consensus_lead(struct consensus *c)
 
 void consensus_leader_stop(struct consensus *c)
 {
+    if (consensus_leader_serving(c))
+        each_peer(c, peer) c->led_ns =
+            max_u64(c->led_ns, c->quiet ? c->now : c->peers[peer].heard_ns);
     each_peer(c, peer) consensus_snapshot_close(c, peer);
     consensus_proposals_drop(c);
     c->transfer_to = CONSENSUS_NOBODY;
@@ -139,6 +151,15 @@ static uint32_t batch(const struct consensus *c, uint64_t from)
     return count;
 }
 
+/* The longest of the followers' last round trips. The leader's own estimate falls slowly, and an
+ * idle follower would keep such a high value until it wakes. */
+static uint64_t latest_round_trip(const struct consensus *c)
+{
+    uint64_t longest = 0;
+    each_peer(c, i) longest = max_u64(longest, c->peers[i].round_trip_ns);
+    return longest;
+}
+
 static void send_append(struct consensus *c, uint8_t to, uint64_t prev, uint32_t count)
 {
     struct peer *peer = &c->peers[to];
@@ -160,7 +181,7 @@ static void send_append(struct consensus *c, uint8_t to, uint64_t prev, uint32_t
                              peer->rejoin_incarnation == peer->incarnation
                          ? peer->rejoin_index
                          : 0;
-    m.round_trip_us = c->round_trip_ns / 1000;
+    m.round_trip_us = latest_round_trip(c) / 1000;
     m.marks_only = count == 0 && !peer->beat;
     m.quiesce = count == 0 && idle(c);
     if (!m.quiesce)
@@ -172,7 +193,7 @@ static void send_append(struct consensus *c, uint8_t to, uint64_t prev, uint32_t
 
 static bool window_open(const struct consensus *c, const struct peer *peer)
 {
-    uint64_t from = max_u64(peer->received, c->log.base_index);
+    uint64_t from = max_u64(max_u64(peer->received, peer->voted_with), c->log.base_index);
     return peer->next - 1 <= from ||
            consensus_log_bytes(&c->log, from, peer->next - 1) < c->config.inflight_bytes_max;
 }
@@ -274,14 +295,20 @@ void consensus_on_append_response(struct consensus *c, const struct consensus_me
     if (role(c) != CONSENSUS_LEADER || m->term != c->hard.term || !peer_known(c, m))
         return;
     struct peer *peer = &c->peers[m->source];
+    if (m->round > c->round) {
+        consensus_bad_frame(c, m->source, "it answers a round that has not begun");
+        return;
+    }
     peer->answered_ns = c->now;
     if (m->standing == CONSENSUS_FULL) {
         peer->heard_ns = c->now;
-        peer->round = max_u64(peer->round, min_u64(m->round, c->round));
-        if (c->round - min_u64(m->round, c->round) < ROUNDS_TIMED && m->round > 0) {
-            uint64_t sample = c->now - c->round_times[m->round % ROUNDS_TIMED];
+        /* Time only a round's first response. A repeated one may come after an idle time. */
+        if (m->round > peer->round && c->round - m->round < ROUNDS_TIMED) {
+            uint64_t sample = peer->round_trip_ns =
+                c->now - c->round_times[m->round % ROUNDS_TIMED];
             c->round_trip_ns = max_u64(sample, (7 * c->round_trip_ns + sample) / 8);
         }
+        peer->round = max_u64(peer->round, m->round);
     }
     if (!m->ok) {
         back_up(c, peer, m);

@@ -205,6 +205,7 @@ static void dispatch(struct consensus *c, const struct consensus_message *m)
         consensus_on_vote_response(c, m);
         break;
     case MESSAGE_APPEND:
+        consensus_note_gap(c, m);
         consensus_on_append(c, m);
         break;
     case MESSAGE_APPEND_RESPONSE:
@@ -225,7 +226,11 @@ static void dispatch(struct consensus *c, const struct consensus_message *m)
     case MESSAGE_TIMEOUT_NOW:
         consensus_on_timeout_now(c, m);
         break;
+    case MESSAGE_WAKE:
+        consensus_on_wake(c);
+        break;
     case MESSAGE_SNAPSHOT:
+        consensus_note_gap(c, m);
         consensus_on_snapshot(c, m);
         break;
     case MESSAGE_SNAPSHOT_RESPONSE:
@@ -264,6 +269,8 @@ static void timeouts(struct consensus *c)
         consensus_leader_timeout(c);
     else if (!c->quiet && c->now >= c->election_at)
         consensus_election_timeout(c);
+    else if (c->now >= consensus_wake_follower_at(c))
+        consensus_wake_follower(c);
 }
 
 static void show_role(struct consensus *c)
@@ -276,6 +283,8 @@ static void show_role(struct consensus *c)
     if (now.role == c->shown.role && now.term == c->shown.term && now.leader == c->shown.leader &&
         now.serving == c->shown.serving && now.standing == c->shown.standing)
         return;
+    if (now.serving && !c->shown.serving && c->led_ns != 0)
+        c->gap = (struct consensus_gap){c->led_ns, c->now};
     c->shown = now;
     consensus_emit(c, CONSENSUS_ROLE_CHANGED);
 }
@@ -314,11 +323,11 @@ static void take(struct consensus *c, const struct consensus_input *in)
         consensus_on_snapshot_installed(c, in);
         break;
     case CONSENSUS_PEER_DOWN:
-        consensus_wake(c);
+        consensus_wake_leader(c);
         break;
     case CONSENSUS_TRANSFER:
         check(in->peer < CONSENSUS_MEMBERS);
-        consensus_wake(c);
+        consensus_wake_leader(c);
         if (consensus_leader_serving(c))
             consensus_transfer_begin(c, in->peer);
         break;
@@ -385,6 +394,7 @@ uint64_t consensus_deadline(const struct consensus *c)
     uint64_t at = min_u64(consensus_requests_deadline(c), consensus_reads_deadline(c));
     if (role(c) == CONSENSUS_LEADER)
         return min_u64(at, consensus_leader_deadline(c));
+    at = min_u64(at, consensus_wake_follower_at(c));
     return c->quiet ? at : min_u64(at, c->election_at);
 }
 
@@ -444,7 +454,9 @@ struct consensus_status consensus_status(const struct consensus *c)
         .last = last_index(c),
         .log_bytes = consensus_log_bytes(&c->log, c->log.base_index, last_index(c)),
         .pending = c->request_count,
-        .log_full = consensus_full(c)};
+        .log_full = consensus_full(c),
+        .gap = c->gap,
+        .leaderless_since = c->leader == CONSENSUS_NOBODY ? c->led_ns : 0};
 }
 
 bool consensus_entry_at(const struct consensus *c, uint64_t index, struct consensus_entry *ret)

@@ -58,8 +58,8 @@ struct consensus_config {
     enum consensus_kind kinds[CONSENSUS_MEMBERS]; /* at most one witness */
     uint64_t seed;
     uint64_t heartbeat_ns;       /* 100 ms */
-    uint64_t election_ns;        /* least time without a leader before an election; 500 ms */
-    uint64_t election_ns_max;    /* it grows to ten round trips, but not beyond this; 10 s */
+    uint64_t election_ns;        /* least silence of a leader before an election; 500 ms */
+    uint64_t election_ns_max;    /* no wait that adapts to the links grows beyond it; 10 s */
     uint64_t request_timeout_ns; /* a proposal or strong read is answered within it; 2 s */
     uint64_t retry_ns;           /* an unanswered request to the leader is sent again; 200 ms */
     uint64_t placement_ns;    /* how long another Region must lead in proposals before it gets the
@@ -224,6 +224,12 @@ bool consensus_frame_place(struct bytes frame, struct consensus_place *ret);
 
 /* ---- Figures, between steps ---- */
 
+/* A time without a leader, in mono_ns. It begins when the old leader was last heard by either of
+ * the two members that elect the new one, or when they woke. It ends when the new leader serves. */
+struct consensus_gap {
+    uint64_t from_ns, to_ns;
+};
+
 struct consensus_status {
     enum consensus_role role;
     enum consensus_standing standing;
@@ -231,8 +237,10 @@ struct consensus_status {
     bool serving;   /* leader: proposals are evaluated */
     bool quiet;     /* quiesced */
     uint64_t term, commit, durable, applied, base, last, log_bytes;
-    uint64_t pending; /* proposals and reads under way */
-    bool log_full;    /* it takes no more until others catch up */
+    uint64_t pending;          /* proposals and reads under way */
+    bool log_full;             /* it takes no more until others catch up */
+    struct consensus_gap gap;  /* the last one that this member has ended as leader; or zeros */
+    uint64_t leaderless_since; /* it has lost its leader, and knows no new one; else 0 */
 };
 struct consensus_status consensus_status(const struct consensus *consensus);
 /* Views an entry after the base. False: not there. */

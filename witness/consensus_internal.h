@@ -47,6 +47,11 @@ struct shown_role { /* what a ROLE_CHANGED stands for */
     bool serving;
 };
 
+struct arrival {   /* of the last frame that a member sent as leader */
+    uint64_t term; /* 0: no frame need follow it */
+    uint64_t at_ns;
+};
+
 struct snapshot_piece {
     struct list link;
     uint64_t offset;
@@ -74,20 +79,22 @@ struct peer_snapshot { /* items on their way to a member; id 0: none */
 struct peer {
     uint64_t incarnation, boot; /* 0: not heard of */
     enum consensus_standing standing;
-    uint64_t next;     /* next entry to send */
-    uint64_t match;    /* verified in this term and durable there */
-    uint64_t received; /* verified in this term */
-    bool probing;      /* where its log parts from ours is not known: no entries are sent */
-    bool beat;         /* an Append is due, with entries or without */
+    uint64_t next;       /* next entry to send */
+    uint64_t match;      /* verified in this term and durable there */
+    uint64_t received;   /* verified in this term */
+    uint64_t voted_with; /* the end of its log in its vote: a hint of what need not be sent */
+    bool probing;        /* where its log parts from ours is not known: no entries are sent */
+    bool beat;           /* an Append is due, with entries or without */
     bool full;
     bool snapshot_failed; /* the owner could give no piece: not before the next heartbeat */
     bool quiesced;
-    uint64_t told;         /* greatest of our commit and durable mark that it was sent */
-    uint64_t heard_ns;     /* its last answer, if it is FULL */
-    uint64_t answered_ns;  /* its last answer, whatever its standing */
-    uint64_t installed;    /* the index of the snapshot that it has taken from us */
-    uint64_t round;        /* greatest it answered */
-    uint64_t rejoin_index; /* an entry of ours from after its rebuilding incarnation was seen */
+    uint64_t told;          /* greatest of our commit and durable mark that it was sent */
+    uint64_t heard_ns;      /* its last answer, if it is FULL */
+    uint64_t answered_ns;   /* its last answer, whatever its standing */
+    uint64_t installed;     /* the index of the snapshot that it has taken from us */
+    uint64_t round;         /* greatest it answered */
+    uint64_t round_trip_ns; /* of that round */
+    uint64_t rejoin_index;  /* an entry of ours from after its rebuilding incarnation was seen */
     uint64_t rejoin_incarnation;
     struct peer_snapshot snapshot;
 };
@@ -185,10 +192,19 @@ struct consensus {
     uint64_t staging_sender_term, staging_transfer; /* they name the transfer */
     uint64_t staging_id;                            /* of the last SNAPSHOT_WRITE */
 
+    /* The failure detector. */
+    struct arrival arrivals[CONSENSUS_MEMBERS];
+    uint64_t gaps_ns[2], gaps_at; /* the two longest gaps between arrivals, as of that time */
+    uint64_t response_due;        /* of the leader, after this member woke */
+    uint64_t awake_until;         /* it does not quiesce before */
+    uint64_t wake_again_at;       /* it does not wake the other follower before */
+
     /* Elections. */
+    uint64_t led_ns; /* when the group last had a working leader; 0: not since this start */
+    struct consensus_gap gap;
     uint64_t election_at;
     uint64_t eager_until; /* config.eager: till then it asks for pre-votes in quick succession */
-    uint64_t asked_ns;    /* for votes */
+    uint64_t asked_ns;    /* for votes, or for the first of repeated pre-votes */
     uint64_t elections_failed; /* since a leader was heard */
     uint8_t votes;
     bool transfer_vote; /* this candidacy was asked for by the leader */
@@ -290,13 +306,31 @@ void consensus_gate_drop(struct consensus *c);
 /* start.c */
 void consensus_begin(struct consensus *c, const struct consensus_start *start);
 
+/* suspect.c */
+/* The longest silence of its leader that a follower tolerates, and when that ends. */
+uint64_t consensus_silence_max(const struct consensus *c);
+uint64_t consensus_suspect_at(const struct consensus *c);
+/* Records the gap before a leader's frame. That includes a leader which was wrongly replaced. */
+void consensus_note_gap(struct consensus *c, const struct consensus_message *m);
+/* Ends this member's idleness. At a follower, the caller then sends the leader something. */
+void consensus_wake(struct consensus *c);
+/* The same for a caller that has nothing to send. */
+void consensus_wake_leader(struct consensus *c);
+void consensus_on_wake(struct consensus *c);
+/* A follower whose request is slow wakes the other follower. Otherwise that one would begin to
+ * count the leader's silence only when it is asked for its pre-vote. */
+uint64_t consensus_wake_follower_at(const struct consensus *c);
+void consensus_wake_follower(struct consensus *c);
+
 /* elect.c */
+/* Keeps a wait between election_ns and election_ns_max. */
+uint64_t consensus_clamp_wait(const struct consensus *c, uint64_t wait_ns);
+/* How long a leader waits for a follower's response before it gives that follower up. */
 uint64_t consensus_patience(const struct consensus *c);
 /* How long to wait for an answer before asking again. */
 uint64_t consensus_retry(const struct consensus *c);
 void consensus_election_reset(struct consensus *c);
 void consensus_election_timeout(struct consensus *c);
-void consensus_wake(struct consensus *c);
 void consensus_adopt_term(struct consensus *c, uint64_t term);
 void consensus_become_follower(struct consensus *c, uint8_t leader);
 void consensus_campaign(struct consensus *c, bool transfer);
@@ -312,7 +346,7 @@ void consensus_on_append(struct consensus *c, const struct consensus_message *m)
 void consensus_follower_durable(struct consensus *c);
 
 /* append.c */
-void consensus_lead(struct consensus *c);
+void consensus_lead(struct consensus *c, const struct consensus_message *vote);
 void consensus_leader_stop(struct consensus *c);
 void consensus_leader_noop(struct consensus *c);
 void consensus_leader_advance(struct consensus *c);

@@ -168,11 +168,13 @@ static bool decode_body(const PB(Frame) * from, struct budget *budget, struct co
         to->next_term = from->pre_vote->next_term;
         to->last_index = from->pre_vote->last_index;
         to->last_term = from->pre_vote->last_term;
+        to->asked_ns = from->pre_vote->asked_ns;
         return true;
     case PB_IS(PRE_VOTE_RESPONSE):
         to->kind = MESSAGE_PRE_VOTE_RESPONSE;
         to->next_term = from->pre_vote_response->next_term;
         to->granted = from->pre_vote_response->granted;
+        to->asked_ns = from->pre_vote_response->asked_ns;
         return true;
     case PB_IS(VOTE):
         to->kind = MESSAGE_VOTE;
@@ -183,6 +185,9 @@ static bool decode_body(const PB(Frame) * from, struct budget *budget, struct co
     case PB_IS(VOTE_RESPONSE):
         to->kind = MESSAGE_VOTE_RESPONSE;
         to->granted = from->vote_response->granted;
+        to->last_index = from->vote_response->last_index;
+        to->last_term = from->vote_response->last_term;
+        to->leaderless_ns = from->vote_response->leaderless_ns;
         return true;
     case PB_IS(APPEND):
         return decode_append(from->append, budget, to);
@@ -205,6 +210,9 @@ static bool decode_body(const PB(Frame) * from, struct budget *budget, struct co
         return to->index <= index_max;
     case PB_IS(TIMEOUT_NOW):
         to->kind = MESSAGE_TIMEOUT_NOW;
+        return true;
+    case PB_IS(WAKE):
+        to->kind = MESSAGE_WAKE;
         return true;
     case PB_IS(SNAPSHOT):
         return decode_snapshot(from->snapshot, to);

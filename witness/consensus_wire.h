@@ -23,6 +23,7 @@
     MESSAGE(READ_INDEX, "ReadIndex")                                                               \
     MESSAGE(READ_INDEX_RESPONSE, "ReadIndexResponse")                                              \
     MESSAGE(TIMEOUT_NOW, "TimeoutNow")                                                             \
+    MESSAGE(WAKE, "Wake")                                                                          \
     MESSAGE(SNAPSHOT, "Snapshot")                                                                  \
     MESSAGE(SNAPSHOT_RESPONSE, "SnapshotResponse")
 
@@ -50,8 +51,9 @@ struct consensus_message {
     uint64_t term, incarnation, boot;
     enum consensus_standing standing;
 
-    uint64_t next_term;             /* PRE_VOTE, PRE_VOTE_RESPONSE */
-    uint64_t last_index, last_term; /* PRE_VOTE, VOTE; last_index also APPEND */
+    uint64_t next_term, asked_ns;   /* PRE_VOTE, PRE_VOTE_RESPONSE */
+    uint64_t last_index, last_term; /* PRE_VOTE, VOTE, VOTE_RESPONSE; last_index also APPEND */
+    uint64_t leaderless_ns;         /* VOTE_RESPONSE */
     bool transfer;                  /* VOTE */
     bool granted;                   /* PRE_VOTE_RESPONSE, VOTE_RESPONSE */
 

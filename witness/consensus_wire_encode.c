@@ -108,17 +108,20 @@ static struct bytes encode_election(const struct consensus_message *from, PB(Fra
     PB(Vote) vote = PB_INIT(VOTE);
     PB(VoteResponse) vote_response = PB_INIT(VOTE_RESPONSE);
     PB(TimeoutNow) timeout_now = PB_INIT(TIMEOUT_NOW);
+    PB(Wake) wake = PB_INIT(WAKE);
     if (from->kind == MESSAGE_PRE_VOTE) {
         frame->body_case = PB_IS(PRE_VOTE);
         frame->pre_vote = &pre_vote;
         pre_vote.next_term = from->next_term;
         pre_vote.last_index = from->last_index;
         pre_vote.last_term = from->last_term;
+        pre_vote.asked_ns = from->asked_ns;
     } else if (from->kind == MESSAGE_PRE_VOTE_RESPONSE) {
         frame->body_case = PB_IS(PRE_VOTE_RESPONSE);
         frame->pre_vote_response = &pre_vote_response;
         pre_vote_response.next_term = from->next_term;
         pre_vote_response.granted = from->granted;
+        pre_vote_response.asked_ns = from->asked_ns;
     } else if (from->kind == MESSAGE_VOTE) {
         frame->body_case = PB_IS(VOTE);
         frame->vote = &vote;
@@ -129,6 +132,12 @@ static struct bytes encode_election(const struct consensus_message *from, PB(Fra
         frame->body_case = PB_IS(VOTE_RESPONSE);
         frame->vote_response = &vote_response;
         vote_response.granted = from->granted;
+        vote_response.last_index = from->last_index;
+        vote_response.last_term = from->last_term;
+        vote_response.leaderless_ns = from->leaderless_ns;
+    } else if (from->kind == MESSAGE_WAKE) {
+        frame->body_case = PB_IS(WAKE);
+        frame->wake = &wake;
     } else {
         check(from->kind == MESSAGE_TIMEOUT_NOW);
         frame->body_case = PB_IS(TIMEOUT_NOW);
@@ -225,6 +234,7 @@ struct bytes consensus_encode(const struct consensus_message *from, struct arena
     case MESSAGE_VOTE:
     case MESSAGE_VOTE_RESPONSE:
     case MESSAGE_TIMEOUT_NOW:
+    case MESSAGE_WAKE:
         return encode_election(from, &frame, arena);
     case MESSAGE_APPEND:
         return encode_append(from, &frame, arena);

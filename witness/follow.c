@@ -49,7 +49,9 @@ static void answer(struct consensus *c, uint64_t round, bool quiesced)
 static void refuse(struct consensus *c, const struct consensus_message *m)
 {
     struct consensus_message no = consensus_message_to(c, MESSAGE_APPEND_RESPONSE, m->source);
-    no.round = m->round;
+    /* Echo no round of an earlier term. Its sender may lead again, and would take it for one of the
+     * new rounds that confirm a strong read. */
+    no.round = m->term == c->hard.term || planted(PLANT_ROUND_OF_OLD_TERM) ? m->round : 0;
     if (m->term == c->hard.term && m->prev_index > last_index(c)) {
         no.conflict_index = last_index(c) + 1;
     } else if (m->term == c->hard.term) {
@@ -123,14 +125,19 @@ static bool take_entries(struct consensus *c, const struct consensus_message *m)
         }
         verified = entry.index;
     }
-    if (planted(PLANT_CUT_MATCHING) && verified < last_index(c) && verified >= c->commit)
+    if (planted(PLANT_CUT_MATCHING) && verified < last_index(c) && verified >= c->commit) {
         consensus_cut(c, verified + 1);
+        c->matched = verified;
+    }
     c->matched = max_u64(c->matched, verified);
     return true;
 }
 
 static void note(struct consensus *c, const struct consensus_message *m)
 {
+    /* After a late Append the leader may be idle, until our response wakes it. */
+    if (m->round <= c->round_answered)
+        consensus_wake(c);
     consensus_follow(c, m->source);
     c->leader_durable = max_u64(c->leader_durable, m->leader_durable);
     c->leader_last = max_u64(c->leader_last, m->last_index);
@@ -167,10 +174,13 @@ void consensus_on_append(struct consensus *c, const struct consensus_message *m)
     consensus_commit(c, min_u64(m->commit, c->matched));
     advance(c);
     regain_standing(c, m);
-    bool quiesced = m->quiesce && c->request_count == 0 && !c->staging_index &&
-                    c->matched == m->last_index && c->matched == last_index(c) &&
-                    c->durable == c->matched && c->commit == c->matched &&
-                    c->hard.standing == CONSENSUS_FULL;
+    if (c->config.kinds[m->source] == CONSENSUS_DATA &&
+        consensus_log_has(&c->log, c->commit, m->term))
+        c->led_ns = c->now;
+    bool quiesced = m->quiesce && c->now >= c->awake_until && c->request_count == 0 &&
+                    !c->staging_index && c->matched == m->last_index &&
+                    c->matched == last_index(c) && c->durable == c->matched &&
+                    c->commit == c->matched && c->hard.standing == CONSENSUS_FULL;
     /* New entries are answered when they are durable. Marks alone need no answer. */
     bool expected = c->matched == had ? !m->marks_only : c->durable >= c->matched;
     bool news =

@@ -52,6 +52,8 @@
     PLANT(VOTE_NOT_PERSISTED, "vote-not-persisted")                                                \
     PLANT(TURN_UNGATED, "turn-ungated") /* messages leave before their turn's hard state */        \
     PLANT(NO_PREVOTE, "no-prevote")                                                                \
+    PLANT(SUSPECT_BY_DISTANCE, "suspect-by-distance")                                              \
+    PLANT(ROUND_OF_OLD_TERM, "round-of-old-term")                                                  \
     PLANT(NO_CHECK_QUORUM, "no-check-quorum")                                                      \
     PLANT(NO_RELAY, "no-relay")                                                                    \
     PLANT(CUT_MATCHING, "cut-matching")     /* a late Append cuts a longer log that agrees */      \

@@ -36,6 +36,7 @@ static void hop(struct world *world, uint8_t from, uint8_t to, struct bytes enve
 
 void net_send(struct world *world, struct member *from, uint8_t to, struct bytes frame)
 {
+    world->frames_sent++;
     struct relay_route route = relay_route(&from->relay, to, world->sim.now_ns);
     cleanup(buf_deinit) struct buf envelope = {0};
     relay_wrap(&from->relay, to, &route, frame, &envelope);

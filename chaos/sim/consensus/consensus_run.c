@@ -8,7 +8,7 @@
  * The course of a run: clients and faults together; then all is healed and must converge, within a
  * bound, with nobody left behind; then, in half of the runs, one link is cut for good or one member
  * is gone, and the others must go on serving; and the clients' histories are judged. Some runs end
- * with a distant member that must catch up under steady load. */
+ * with a distant member that must catch up under steady load, and others with a timed failover. */
 
 #include "chaos/sim/consensus/consensus_world.h"
 
@@ -30,11 +30,6 @@ void violate(struct world *world, const char *violation, const char *format, ...
     buf_printf(&world->verdict->detail, "  at %.4f s: %s\n", (double)world->sim.now_ns / 1e9, line);
 }
 
-static bool violated(const struct world *world)
-{
-    return world->verdict->violation != NULL;
-}
-
 static void event_run(struct world *world, const struct sim_event *event)
 {
     switch (event->kind) {
@@ -52,7 +47,7 @@ static void event_run(struct world *world, const struct sim_event *event)
     }
 }
 
-static void run_until(struct world *world, uint64_t until_ns)
+void run_until(struct world *world, uint64_t until_ns)
 {
     struct sim_event event;
     while (!violated(world) && sim_next(&world->sim, until_ns, &event)) {
@@ -164,14 +159,8 @@ static uint64_t write_steadily(struct world *world, uint8_t member, const struct
     return most;
 }
 
-/* All restart with a log that this load fills in less time than a snapshot takes, and with disks
- * and windows that are good enough for it. */
-static void catch_up_from_afar(struct world *world)
+void make_steady(struct world *world)
 {
-    enum { LAG_MAX = 25 }; /* the entries of two round trips */
-    world->config.log_bytes_max = 1000;
-    world->config.batch_bytes_max = 600;
-    world->config.inflight_bytes_max = 3000;
     world->config.placement_ns = 0;
     world->options = (struct options){.fifo = true,
                                       .delay_ns_min = ms,
@@ -180,6 +169,17 @@ static void catch_up_from_afar(struct world *world)
                                       .flush_one_in = 1,
                                       .witness = world->options.witness,
                                       .clients = world->options.clients};
+}
+
+/* All restart with a log that this load fills in less time than a snapshot takes, and with disks
+ * and windows that are good enough for it. */
+static void catch_up_from_afar(struct world *world)
+{
+    enum { LAG_MAX = 25 }; /* the entries of two round trips */
+    world->config.log_bytes_max = 1000;
+    world->config.batch_bytes_max = 600;
+    world->config.inflight_bytes_max = 3000;
+    make_steady(world);
     struct member *far = &world->members[is_data(world, 0) ? 0 : 1];
     uint8_t near = is_data(world, 2) ? 2 : 1;
     for (uint8_t i = 0; i < MEMBERS; i++) {
@@ -349,6 +349,8 @@ void sim_consensus_replay(const struct sim_replay *replay, struct sim_verdict *r
         clients_judge(&world);
     if (!violated(&world) && !less && chance(&world, 8))
         catch_up_from_afar(&world);
+    else if (!violated(&world) && !less)
+        check_failover(&world);
     finish(&world);
     if (violated(&world))
         report(&world);

@@ -235,6 +235,7 @@ struct world {
     bool cut[MEMBERS][MEMBERS];
     uint64_t extra_ns[MEMBERS][MEMBERS];
     uint64_t clear_ns[MEMBERS][MEMBERS];
+    uint64_t frames_sent;
     bool calm; /* healed: no loss, no repeats */
     struct oracle_log oracle;
     struct consensus_fault faults[FAULTS_MAX];
@@ -269,6 +270,12 @@ enum {
 /* consensus_run.c */
 void violate(struct world *world, const char *violation, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+void run_until(struct world *world, uint64_t until_ns);
+/* From now on links keep their order, disks are fast, and no leader moves for its load. */
+void make_steady(struct world *world);
+
+/* consensus_failover.c */
+void check_failover(struct world *world);
 
 /* consensus_member.c */
 void member_step(struct world *world, struct member *member, struct consensus_input *in);
@@ -320,6 +327,10 @@ void consensus_fault_end(struct world *world, struct consensus_fault *fault);
 void faults_heal(struct world *world);
 void faults_record(const struct world *world, struct sim_record *record);
 
+static inline bool violated(const struct world *world)
+{
+    return world->verdict->violation != NULL;
+}
 static inline uint64_t draw(struct world *world, uint64_t low, uint64_t high)
 {
     return high > low ? rng_between(&world->sim.rng, low, high) : low;

@@ -120,6 +120,7 @@ static void name_consensus(const struct consensus_message *m, char ret[SIM_LOG_T
     case MESSAGE_PROPOSE:
     case MESSAGE_READ_INDEX:
     case MESSAGE_TIMEOUT_NOW:
+    case MESSAGE_WAKE:
         snprintf(ret, SIM_LOG_TEXT_MAX, "%s t%" PRIu64, name, term);
         break;
     }

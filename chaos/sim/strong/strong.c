@@ -34,8 +34,7 @@
 
 static const uint64_t WATCH_NS = 97 * 1000000;
 enum { ATTEMPTS_MAX = 4, EAGER_SEEDS_APART = 8, EAGER_SEED_FIRST = 1 };
-/* One seed goes without readers: no other is known to find the planted bug seal-ahead. */
-enum { READER_SEEDS_APART = 7, SEAL_AHEAD_SEED = 784 };
+enum { READER_SEEDS_APART = 7 };
 
 void strong_violate(struct strong_run *run, const char *violation, const char *format, ...)
 {
@@ -229,7 +228,7 @@ static void run_init(struct strong_run *run, const struct sim_replay *replay,
     run->remakes = run->dissolves && rng_one_in(rng, 2);
     strong_control_plan(run);
     index_load_init(&run->indexes, replay->seed, &run->cluster.config);
-    if (replay->seed % READER_SEEDS_APART == 0 && replay->seed != SEAL_AHEAD_SEED)
+    if (replay->seed % READER_SEEDS_APART == 0)
         readers_init(&run->cluster, replay->seed);
     zone_load_init(&run->cluster, replay->seed);
     run->workload.indexes = &run->indexes;

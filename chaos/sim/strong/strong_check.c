@@ -87,7 +87,12 @@ static void note_entry(struct strong_run *run, uint32_t node, uint32_t partition
     struct strong_payload payload;
     /* A witness keeps the entry without its payload once both data members have it. */
     if (entry->kind != CONSENSUS_WRITE || entry->payload.len == 0 ||
-        !strong_payload_decode(entry->payload, &payload) || !strong_payload_writes(&payload))
+        !strong_payload_decode(entry->payload, &payload))
+        return;
+    uint64_t *first_seal = &run->logs[partition].first_seal;
+    if (payload.kind == STRONG_SEAL && (*first_seal == 0 || entry->index < *first_seal))
+        *first_seal = entry->index;
+    if (!strong_payload_writes(&payload))
         return;
     seen->item_hash = hash_of(payload.key, payload.item);
     if (sim_strong_item(payload.item, NULL, &seen->writer))
@@ -110,7 +115,7 @@ static void note_log_row(struct strong_run *run, uint32_t node, struct bytes row
         return;
     if (epoch > log->epoch) {
         log->epoch = epoch;
-        log->history_begin = log->count = 0;
+        log->history_begin = log->first_seal = log->count = 0;
     }
     if (!strong_log_decode(index, value, &row)) {
         strong_violate(run, "a row of the log cannot be read", "node %u", node);
@@ -205,6 +210,11 @@ static void note_partition(struct strong_run *run, uint32_t node, struct bytes r
         strong_violate(run, "an applied index moved back",
                        "node %u, partition %u, from %" PRIu64 " to %" PRIu64, node, partition,
                        *applied, meta.applied_index);
+    if (meta.sealed && meta.applied_index != 0 &&
+        meta.applied_index < run->logs[partition].first_seal)
+        strong_violate(run, "a partition is sealed before the entry of its seal",
+                       "node %u, partition %u, index %" PRIu64, node, partition,
+                       meta.applied_index);
     *applied = meta.applied_index;
     note_begin(run, node, partition, &meta);
 }

@@ -55,6 +55,7 @@ struct strong_log { /* of one partition, in one epoch */
     uint32_t epoch;
     struct strong_slot *slots; /* [i] is index i + 1 */
     uint32_t count, cap;
+    uint64_t first_seal;    /* the lowest index at which a disk has had a seal; 0: none */
     uint64_t history_begin; /* the first that a member had in its store */
 };
 

@@ -165,7 +165,8 @@ static void test_eager_start(void **state)
         if (ending != NO_ANSWER)
             frame(&one, &m);
         assert_int_equal(consensus_status(one.core).term, ending == STANDS ? 2 : 1);
-        assert_true(consensus_deadline(one.core) - one.now >= 200 * ms);
+        assert_true(consensus_deadline(one.core) - one.now >=
+                    (ending == NO_ANSWER ? 50 : 200) * ms);
         one_end(&one);
     }
 }

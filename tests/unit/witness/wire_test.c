@@ -39,6 +39,7 @@ static struct consensus_message sample(enum consensus_message_kind kind)
     memset(m.place.group_id, 0xab, sizeof(m.place.group_id));
     m.place.partition = 300;
     m.next_term = 6, m.last_index = 12, m.last_term = 4, m.transfer = true, m.granted = true;
+    m.asked_ns = 31, m.leaderless_ns = 32;
     m.prev_index = 7, m.prev_term = 3, m.entries = entries, m.entry_count = 2;
     m.commit = 10, m.leader_durable = 11, m.all_durable = 9, m.rejoin_index = 12;
     m.round_trip_us = 8000, m.known_incarnation = 66, m.known_boot = 4, m.quiesce = true;

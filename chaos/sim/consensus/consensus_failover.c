@@ -1,0 +1,135 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The last part of some runs checks the election timers, with the default settings on steady links
+ * of drawn lengths. The leader must stay while it lives, and an idle group must fall silent. Then
+ * the leader is lost, and a surviving replica must take a write within the bound that
+ * docs/guides/strong-tables.md promises. */
+
+#include "chaos/sim/consensus/consensus_world.h"
+
+#include <inttypes.h>
+
+static uint64_t round_trip_ns(const struct world *world, uint8_t a, uint8_t b)
+{
+    return world->extra_ns[a][b] + world->extra_ns[b][a] + 2 * world->options.delay_ns_max;
+}
+
+static void restart_with_defaults(struct world *world)
+{
+    struct consensus_config *config = &world->config;
+    config->heartbeat_ns = 100 * ms;
+    config->election_ns = 500 * ms;
+    config->election_ns_max = 10 * second;
+    config->request_timeout_ns = 2 * second;
+    config->retry_ns = 200 * ms;
+    config->log_bytes_max = config->batch_bytes_max = config->inflight_bytes_max = 1 << 15;
+    config->pending_max = 1024;
+    config->quiesce = true;
+    make_steady(world);
+    for (uint8_t i = 0; i < MEMBERS; i++) {
+        int next = (i + 1) % MEMBERS;
+        world->extra_ns[i][next] = world->extra_ns[next][i] = draw(world, 0, 3) * 40 * ms;
+        member_crash(world, &world->members[i]);
+    }
+    run_until(world, world->sim.now_ns + 5 * second); /* frames that the faults held up are lost */
+    for (uint8_t i = 0; i < MEMBERS; i++)
+        member_start(world, &world->members[i]);
+}
+
+/* NULL: no member serves. */
+static struct member *find_leader(struct world *world)
+{
+    for (uint8_t i = 0; i < MEMBERS; i++)
+        if (consensus_status(world->members[i].core).serving)
+            return &world->members[i];
+    return NULL;
+}
+
+static uint64_t put(struct world *world, uint8_t member)
+{
+    struct call call = {.kind = CALL_PUT, .argument = (int64_t)world->operation_count + 1};
+    return client_call(world, member, CLIENTS_MAX, &call);
+}
+
+/* Long pauses let the group fall idle between two writes. */
+static void write_for(struct world *world, uint64_t for_ns, uint64_t pause_ns_max)
+{
+    for (uint64_t end = world->sim.now_ns + for_ns; !violated(world) && world->sim.now_ns < end;) {
+        uint8_t member = (uint8_t)draw(world, 0, MEMBERS - 1);
+        if (is_data(world, member))
+            put(world, member);
+        run_until(world, world->sim.now_ns + draw(world, 1, pause_ns_max));
+    }
+}
+
+static void check_silence(struct world *world)
+{
+    run_until(world, world->sim.now_ns + 8 * second);
+    uint64_t sent = world->frames_sent;
+    run_until(world, world->sim.now_ns + 10 * second);
+    if (world->frames_sent != sent)
+        violate(world, "an idle group does not fall silent", "%" PRIu64 " frames in 10 s",
+                world->frames_sent - sent);
+}
+
+/* A member whose disk was lost starts again at once. */
+static void lose(struct world *world, struct member *leader)
+{
+    static const enum sim_consensus_fault_kind kinds[] = {
+        CONSENSUS_FAULT_CRASH, CONSENSUS_FAULT_PAUSE, CONSENSUS_FAULT_ISOLATE,
+        CONSENSUS_FAULT_LOSE_DISK};
+    struct consensus_fault fault = {.kind = kinds[draw(world, 0, array_len(kinds) - 1)],
+                                    .a = leader->index,
+                                    .until_ns = world->sim.now_ns + 60 * second};
+    consensus_fault_begin(world, &fault);
+    if (fault.kind == CONSENSUS_FAULT_LOSE_DISK)
+        consensus_fault_end(world, &fault);
+}
+
+/* Loses the leader, and writes at `writer` until that succeeds. */
+static void check_bound(struct world *world, struct member *leader, uint8_t writer)
+{
+    uint8_t third = (uint8_t)(MEMBERS - leader->index - writer);
+    uint64_t between = round_trip_ns(world, writer, third);
+    uint64_t near = round_trip_ns(world, leader->index, writer);
+    uint64_t far = round_trip_ns(world, leader->index, third);
+    uint64_t bound = 800 * ms + 7 * between + (far > near ? far : near);
+    uint64_t began = world->sim.now_ns;
+    lose(world, leader);
+    uint64_t call = put(world, writer);
+    while (!violated(world) && world->operations[call].fate != OP_OK) {
+        if (world->operations[call].fate != OP_OPEN)
+            call = put(world, writer);
+        if (world->sim.now_ns - began > bound)
+            violate(world, "a new leader takes too long",
+                    "member %u took no write for %" PRIu64 " ms after member %u was lost", writer,
+                    bound / ms, leader->index);
+        run_until(world, world->sim.now_ns + ms);
+    }
+}
+
+void check_failover(struct world *world)
+{
+    restart_with_defaults(world);
+    run_until(world, world->sim.now_ns + 4 * second);
+    struct member *leader = find_leader(world);
+    if (!leader) {
+        violate(world, "a new leader takes too long", "none serves 4 s after all have started");
+        return;
+    }
+    uint64_t term = consensus_status(leader->core).term;
+    /* The delay grows in steps, because a sudden one may cost an election. */
+    uint64_t *slow_ns =
+        &world->extra_ns[leader->index][(leader->index + draw(world, 1, 2)) % MEMBERS];
+    for (uint64_t steps = chance(world, 2) ? draw(world, 1, 16) : 0; steps > 0; steps--) {
+        *slow_ns += 50 * ms;
+        write_for(world, 100 * ms, 200 * ms);
+    }
+    write_for(world, 3 * second, chance(world, 2) ? 200 * ms : 2 * second);
+    if (chance(world, 3))
+        check_silence(world);
+    if (consensus_status(leader->core).term != term)
+        violate(world, "a leader is unseated on steady links", "member %u", leader->index);
+    uint8_t writer = (uint8_t)((leader->index + draw(world, 1, 2)) % MEMBERS);
+    check_bound(world, leader,
+                is_data(world, writer) ? writer : (uint8_t)(MEMBERS - leader->index - writer));
+}

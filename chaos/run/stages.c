@@ -214,6 +214,8 @@ static void end(struct run *run)
 {
     program_end(run);
     run->outcome.ended_ns = run->loop.mono_ns;
+    if (run->watch != NULL)
+        watch_add_open_gaps(run->watch, &run->outcome);
     load_conclude(&run->load, &run->outcome);
     note_down(run);
     run_end_faults(run);

@@ -79,6 +79,8 @@ struct region_group {
     uint64_t term, commit, applied, durable, last, log_bytes;
     uint64_t stored;  /* the last applied entry whose batch is in the store, where Scans read */
     uint64_t pending; /* proposals and strong reads under way here */
+    struct consensus_gap gap; /* this and the next as in struct consensus_status */
+    uint64_t leaderless_since;
 };
 uint32_t region_group_count(const struct region *region);
 struct region_group region_group_at(const struct region *region, uint32_t index);

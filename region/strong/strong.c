@@ -380,6 +380,8 @@ static struct region_group figures_of(const struct strong *strong)
     group.last = status.last;
     group.log_bytes = status.log_bytes;
     group.pending = status.pending;
+    group.gap = status.gap;
+    group.leaderless_since = status.leaderless_since;
     return group;
 }
 

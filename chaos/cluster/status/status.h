@@ -63,6 +63,7 @@ struct status_table {
 struct status_group { /* one member's view of one partition of a strong table */
     const char *id, *table;
     uint64_t partition, term, last, applied;
+    uint64_t gap_from_ns, gap_to_ns, leaderless_since_ns; /* see struct consensus_status */
     uint64_t member_id_set;
     bool full; /* `standing` */
     bool has_leader, leads, serving, witness;

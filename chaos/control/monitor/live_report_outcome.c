@@ -246,6 +246,9 @@ void live_report_outcome(const struct live_report_config *config, uint64_t whole
     aws_report(config->control->cluster, outcome, outcome->ended_ns);
     lambda_measure(config->control->cluster, outcome);
     copy_samples(record, outcome);
+    for (uint32_t i = 0; i < record->leader_gap_count; i++)
+        outcome_add_leader_gap(outcome, record->leader_gaps[i]);
+    watch_add_open_gaps(config->watch, outcome);
     stacks_copy_log(config->control->cluster->stacks, outcome->began_ns, &outcome->user_log);
 
     /* The replica history needs all losses to explain its tables. The judge gets those of the span.

@@ -183,6 +183,19 @@ static void remember(struct watched *region)
                         watch->cluster->loop->mono_ns);
 }
 
+static void note_leader_gaps(struct watched *region)
+{
+    struct outcome *outcome = region->watch->outcome;
+    uint64_t noted_ns = region->gaps_noted_ns;
+    status_each(group, region->status->groups) {
+        if (group->gap_to_ns > noted_ns && outcome->began_ns != 0)
+            outcome_add_leader_gap(outcome,
+                                   (struct outcome_leader_gap){group->table, group->gap_from_ns,
+                                                               .to_ns = group->gap_to_ns});
+        numbers_raise(&region->gaps_noted_ns, group->gap_to_ns);
+    }
+}
+
 static void serve_waits(struct watch *watch);
 
 static void take_answer(struct watched *region, const struct http_answer *answer)
@@ -200,6 +213,7 @@ static void take_answer(struct watched *region, const struct http_answer *answer
     remember(region);
     tell_denials(region);
     tell_splits(region);
+    note_leader_gaps(region);
     region->settled = is_settled(region) ? region->settled + 1 : 0;
 }
 

@@ -55,6 +55,8 @@ uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns);
 struct replica_history *watch_history(struct watch *watch);
 /* Whether the Region's last answer shows no such table, or one without a replica. */
 bool watch_lacks_global(const struct watch *watch, uint32_t index, struct bytes table);
+/* Adds a gap up to outcome->ended_ns for each group in which no running member knows a leader. */
+void watch_add_open_gaps(const struct watch *watch, struct outcome *outcome);
 /* Regions that lead, as bits. */
 uint64_t watch_leaders(const struct watch *watch);
 /* Who leads the table, or most groups (NULL); SCENARIO_REGION_NONE. */

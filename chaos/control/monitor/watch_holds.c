@@ -157,6 +157,30 @@ static bool may_lead(const struct watched *region)
     return region->region->process != NULL && region->status->json != NULL;
 }
 
+/* Whether no other running member has had a leader since this one lost its own. */
+static bool was_last_led(const struct watch *watch, const struct status_group *group)
+{
+    for (uint32_t i = 0; i < watch->count; i++) {
+        const struct watched *region = &watch->regions[i];
+        const struct status_group *own = is_known(region, 0) ? find_group(region, group) : NULL;
+        if (own != NULL &&
+            (own->has_leader || own->leaderless_since_ns > group->leaderless_since_ns))
+            return false;
+    }
+    return true;
+}
+
+void watch_add_open_gaps(const struct watch *watch, struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < watch->count; i++)
+        status_each(group, watch->regions[i].status->groups)
+            if (group->leaderless_since_ns != 0 && is_known(&watch->regions[i], 0) &&
+                was_last_led(watch, group))
+                outcome_add_leader_gap(
+                    outcome, (struct outcome_leader_gap){group->table, group->leaderless_since_ns,
+                                                         outcome->ended_ns, .open = true});
+}
+
 uint64_t watch_leaders(const struct watch *watch)
 {
     uint64_t leaders = 0;

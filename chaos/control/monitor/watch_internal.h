@@ -23,6 +23,7 @@ struct watched {
     uint64_t denial_ms; /* the latest change of a denial that it has told */
     json_t *splits;     /* {name, text} as last told, by the table's id */
     uint32_t leads_told;
+    uint64_t gaps_noted_ns; /* the outcome has the leader gaps that it ended up to this time */
     uint64_t conflicts_told, conflicts_told_ns;
     bool conflicts_heard; /* the rows of the first answer are old ones */
     bool had_tables;      /* some answer told of a table */

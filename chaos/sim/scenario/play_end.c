@@ -69,8 +69,27 @@ static void guard(struct play *play)
     }
 }
 
+/* Notes the leader gaps that have ended since the last sample. */
+static void note_leader_gaps(struct play *play)
+{
+    struct outcome *outcome = play->outcome;
+    uint64_t noted_ns =
+        outcome->sample_count == 0 ? 0 : outcome->samples[outcome->sample_count - 1].at_ns;
+    for (uint32_t node = 0; node < play->data_count; node++) {
+        const struct region *core = play->cluster.nodes[node].core;
+        for (uint32_t i = 0; core && i < region_group_count(core); i++) {
+            struct region_group group = region_group_at(core, i);
+            if (group.gap.to_ns >= noted_ns)
+                outcome_add_leader_gap(
+                    outcome, (struct outcome_leader_gap){group.table->name, group.gap.from_ns,
+                                                         .to_ns = group.gap.to_ns});
+        }
+    }
+}
+
 void play_sample(struct play *play)
 {
+    note_leader_gaps(play);
     struct outcome_sample *sample = outcome_sample(play->outcome, now_of(play));
     for (uint32_t i = 0; i < play->cluster.node_count; i++)
         sample_region(play, sample, i);

@@ -86,6 +86,35 @@ void outcome_event(struct outcome *outcome, uint64_t at_ns, uint8_t region, cons
         (struct outcome_event){at_ns, region, kind, text};
 }
 
+/* Copies a table's name once, so that a cluster does not grow with each election. */
+static const char *keep_gap_table(struct outcome *outcome, const char *table)
+{
+    for (uint32_t i = outcome->leader_gap_count; i-- > 0;)
+        if (strcmp(outcome->leader_gaps[i].table, table) == 0)
+            return outcome->leader_gaps[i].table;
+    return outcome_text(outcome, "%s", table);
+}
+
+void outcome_add_leader_gap(struct outcome *outcome, struct outcome_leader_gap gap)
+{
+    if (gap.from_ns < outcome->began_ns)
+        gap.from_ns = outcome->began_ns;
+    if (gap.to_ns <= gap.from_ns || !scenario_counts_table(outcome->scenario, gap.table))
+        return;
+    gap.table = keep_gap_table(outcome, gap.table);
+    if (outcome->leader_gap_count == OUTCOME_LEADER_GAPS_MAX) {
+        struct outcome_leader_gap *gaps = outcome->leader_gaps;
+        uint32_t shortest = 0;
+        for (uint32_t i = 1; i < OUTCOME_LEADER_GAPS_MAX / 2; i++)
+            if (outcome_gap_ns(&gaps[i]) < outcome_gap_ns(&gaps[shortest]))
+                shortest = i;
+        memmove(&gaps[shortest], &gaps[shortest + 1],
+                (--outcome->leader_gap_count - shortest) * sizeof(*gaps));
+    }
+    *arena_add(&outcome->arena, outcome->leader_gaps, outcome->leader_gap_count,
+               outcome->leader_gap_cap) = gap;
+}
+
 struct outcome_fault *outcome_fault(struct outcome *outcome)
 {
     return outcome->fault_count == SCENARIO_FAULTS_MAX ? NULL

@@ -110,6 +110,19 @@ struct outcome_loss {
     bool kept;   /* what it had then is whole in DATA/REGION.lost (DISK_ASIDE), to be counted */
 };
 
+/* A time in which some partition of a strong table had no leader: see struct consensus_gap. */
+enum { OUTCOME_LEADER_GAPS_MAX = 1024 };
+struct outcome_leader_gap {
+    const char *table;
+    uint64_t from_ns, to_ns;
+    bool open; /* there was still no leader at to_ns */
+};
+
+static inline uint64_t outcome_gap_ns(const struct outcome_leader_gap *gap)
+{
+    return gap->to_ns - gap->from_ns;
+}
+
 /* What has become of a table when the run ends. */
 enum outcome_fate {
     OUTCOME_TABLE_KEPT,       /* a living Region has it */
@@ -225,6 +238,8 @@ struct outcome {
     uint32_t event_count, event_cap;
     struct outcome_sample *samples;
     uint32_t sample_count, sample_cap;
+    struct outcome_leader_gap *leader_gaps;
+    uint32_t leader_gap_count, leader_gap_cap;
     struct outcome_loss *disk_losses; /* as they were noted */
     uint32_t disk_loss_count, disk_loss_cap;
     /* Of exec: those that workload.tables does not leave out. Items of scans name them by index. */
@@ -349,6 +364,9 @@ const char *outcome_loss_text(enum outcome_loss_why why);
 bool outcome_loss_is_total(const struct outcome_loss *loss);
 /* When the Region's last process that served has ended; now_ns if it has not, or none ever did. */
 uint64_t outcome_death_ns(const struct outcome *outcome, uint8_t region, uint64_t now_ns);
+/* Adds a copy of the gap's part since began_ns, if the table is judged. A full list drops the
+ * shortest gap of its older half, so it keeps both the recent gaps and the longest. */
+void outcome_add_leader_gap(struct outcome *outcome, struct outcome_leader_gap gap);
 /* A new one, zeroed; the next call may move it. */
 struct outcome_sample *outcome_sample(struct outcome *outcome, uint64_t at_ns);
 /* Likewise. NULL: there are OUTCOME_TABLES_MAX. */

@@ -81,6 +81,10 @@ NOTE(WAIT, FIGURE, "Failover", "<{bound}: >from< {waited} before> {from} to {to}
 NOTE(WAIT_OF_ONE, FIGURE, "Failover", "<{bound}: >one request, {from}<, after {waited} in a queue>")
 NOTE(WAIT_OPEN, FIGURE, "Failover", "since {from}")
 NOTE(NO_ERRORS, FIGURE, "Failover", "No request failed, so that is the slowest write's time.")
+NOTE(NO_LEADER, FIGURE, "No leader", "A partition of strong table {table} had no leader for "
+     "{duration}<, and still has none{-open}>. An election needs two members, and its time is "
+     "Tidemark's own, not your program's or AWS's.")
+NOTE(MORE_NO_LEADER, FIGURE, "No leader", "{count} shorter time[ is|s are] not shown.")
 NOTE(SLOWEST_WRITE, FIGURE, "Slowest", "The slowest write took {duration}.")
 NOTE(ERRORS, FIGURE, "Errors", "{-count}Of {requests} request[|s],< {failed_writes} write[|s] "
      "failed,>< {failed_reads} read[|s] failed,>< {hung_writes} write[|s] hung,>< {hung_reads} "
@@ -202,7 +206,8 @@ DOUBT(PERHAPS_OUTAGE,
 DOUBT(NO_WRITE_SINCE, "No write has succeeded< or failed{-idle}> since then.",
       "Keep the program writing after the fault, and let it move to another Region.")
 DOUBT(NOT_RECOVERED, "No write< to table {table}> has succeeded since that failure.",
-      "Retry in a Region that has a replica. If the program still retries, ask again later.")
+      "<Retry in a Region that has a replica.{-led}><Retry until the table has a leader again."
+      "{-leaderless}> If the program still retries, ask again later.")
 DOUBT(STILL_WAITING, "A request is still waiting for its answer.", "Ask again when it ends.")
 DOUBT(BEGAN_EARLIER, "The wait may have begun before the time that was judged.",
       "Choose a --since that covers the whole fault.")

@@ -253,6 +253,7 @@ void report_summarize(struct outcome *outcome)
     bool struck = summary_faults(&summary);
     summary.topic = "service";
     summary_waits(&summary, struck);
+    summary_leader_gaps(&summary);
     summary.topic = "users";
     summary_users(&summary);
     summary.topic = "service";

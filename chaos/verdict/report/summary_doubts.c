@@ -107,6 +107,21 @@ json_t *summary_explain_losses(struct summary *summary, enum scenario_metric met
 
 /* ---- Times ---- */
 
+/* Another Region is no help while a strong table has no leader. */
+static void explain_no_recovery(struct summary *summary, const struct failover_wait *wait)
+{
+    const struct outcome *outcome = summary->outcome;
+    const char *table = outcome->versions != NULL && wait->from.op->table != HISTORY_TABLE_NONE
+                            ? outcome->versions->names[wait->from.op->table].text
+                            : NULL;
+    bool leaderless = false;
+    for (uint32_t i = 0; i < outcome->leader_gap_count; i++) {
+        const struct outcome_leader_gap *gap = &outcome->leader_gaps[i];
+        leaderless |= gap->open && (table == NULL || strcmp(table, gap->table) == 0);
+    }
+    note_add(summary, NOTE_NOT_RECOVERED, table, !leaderless, leaderless);
+}
+
 static void explain_failover(struct summary *summary)
 {
     static const enum note_code doubts[] = {[FAILOVER_PERHAPS_RETRY] = NOTE_PERHAPS_RETRY,
@@ -119,10 +134,7 @@ static void explain_failover(struct summary *summary)
     const struct failover_wait *most = &outcome->failover.time.most;
     const struct journal_tally *others = &outcome->unjudged.tally;
     if (most->ns == RTO_NEVER)
-        note_add(summary, NOTE_NOT_RECOVERED,
-                 outcome->versions != NULL && most->from.op->table != HISTORY_TABLE_NONE
-                     ? outcome->versions->names[most->from.op->table].text
-                     : NULL);
+        explain_no_recovery(summary, most);
     else if (most->doubt == FAILOVER_UNJUDGED && (others->has_gap || others->keyless_failure))
         explain_gap(summary, others);
     else if (most->doubt == FAILOVER_NO_WRITE)

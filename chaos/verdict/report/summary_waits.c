@@ -164,3 +164,33 @@ void summary_waits(struct summary *summary, bool struck)
         measure_begins_under_fault(outcome))
         note_add(summary, NOTE_BEGAN_EARLIER);
 }
+
+/* ---- Strong tables without a leader ---- */
+
+static int longest_first(const void *a, const void *b)
+{
+    return (outcome_gap_ns(a) < outcome_gap_ns(b)) - (outcome_gap_ns(a) > outcome_gap_ns(b));
+}
+
+/* Names each table's longest gap that has ended, and its longest that has not. */
+void summary_leader_gaps(struct summary *summary)
+{
+    enum { NAMED_MAX = 3 };
+    struct outcome *outcome = summary->outcome;
+    uint32_t count = outcome->leader_gap_count, found = 0;
+    if (count == 0)
+        return;
+    struct outcome_leader_gap *gaps =
+        arena_copy(&outcome->arena, outcome->leader_gaps, count * sizeof(*gaps));
+    qsort(gaps, count, sizeof(*gaps), longest_first);
+    for (uint32_t i = 0; i < count; i++) {
+        bool longest = true;
+        for (uint32_t j = 0; longest && j < i; j++)
+            longest = strcmp(gaps[j].table, gaps[i].table) != 0 || gaps[j].open != gaps[i].open;
+        if (longest && found++ < NAMED_MAX)
+            note_add(summary, NOTE_NO_LEADER, gaps[i].table,
+                     note_duration(outcome_gap_ns(&gaps[i])), gaps[i].open);
+    }
+    if (found > NAMED_MAX)
+        note_add(summary, NOTE_MORE_NO_LEADER, found - NAMED_MAX);
+}

@@ -33,6 +33,11 @@ static void write_group(const struct region_group *group, struct buf *to)
         buf_append_text(to, "null");
     else
         buf_printf(to, "\"%s\"", region_id_name(group->leader));
+    if (group->gap.to_ns != 0)
+        buf_printf(to, ",\"gap_from_ns\":%" PRIu64 ",\"gap_to_ns\":%" PRIu64, group->gap.from_ns,
+                   group->gap.to_ns);
+    if (group->leaderless_since != 0)
+        buf_printf(to, ",\"leaderless_since_ns\":%" PRIu64, group->leaderless_since);
     buf_printf(to,
                ",\"leads\":%s,\"serving\":%s,\"witness\":%s,\"standing\":\"%s\",\"quiet\":%s,"
                "\"term\":%" PRIu64 ",\"commit\":%" PRIu64 ",\"applied\":%" PRIu64

@@ -105,6 +105,14 @@ static const struct line_field loss_fields[] = {
     {0},
 };
 
+static const struct line_field leader_gap_fields[] = {
+    {LINE_OF(outcome_leader_gap, table), .type = LINE_TEXT, .required = true},
+    {LINE_OF(outcome_leader_gap, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_leader_gap, to_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(outcome_leader_gap, open), .type = LINE_BOOL},
+    {0},
+};
+
 static const struct line_field table_fields[] = {
     {LINE_OF(outcome_table, id), .type = LINE_TEXT, .required = true},
     {LINE_OF(outcome_table, name), .type = LINE_TEXT, .required = true},
@@ -208,6 +216,7 @@ union row {
     struct outcome_fault fault;
     struct outcome_event event;
     struct outcome_loss loss;
+    struct outcome_leader_gap leader_gap;
     struct outcome_table table;
     struct outcome_sample sample;
     struct ledgers_row ledger;
@@ -271,6 +280,14 @@ static const char *add_loss(struct saved_reader *reader, const union row *row)
     }
     outcome_lost(outcome, loss.at_ns, loss.region, (enum outcome_loss_why)loss.why, loss.kept);
     return NULL;
+}
+
+static const char *add_leader_gap(struct saved_reader *reader, const union row *row)
+{
+    if (reader->outcome->leader_gap_count == OUTCOME_LEADER_GAPS_MAX)
+        return too_many;
+    outcome_add_leader_gap(reader->outcome, row->leader_gap);
+    return row->leader_gap.from_ns > row->leader_gap.to_ns ? "to_ns: is before from_ns" : NULL;
 }
 
 static const char *add_table(struct saved_reader *reader, const union row *row)
@@ -382,6 +399,7 @@ enum kind {
     FAULT,
     EVENT,
     LOSS,
+    LEADER_GAP,
     TABLE,
     SAMPLE,
     LEDGER,
@@ -404,6 +422,7 @@ static const struct {
     [FAULT] = {"fault", fault_fields, add_fault},
     [EVENT] = {"event", event_fields, add_event},
     [LOSS] = {"loss", loss_fields, add_loss},
+    [LEADER_GAP] = {"leader_gap", leader_gap_fields, add_leader_gap},
     [TABLE] = {"table", table_fields, add_table},
     [SAMPLE] = {"sample", time_fields, add_sample},
     [LEDGER] = {"ledger", row_fields, add_ledger},
@@ -460,6 +479,7 @@ void event_lines_write(const struct outcome *outcome, struct saved_sink *sink)
     WRITE_ROWS(sink, FAULT, outcome->faults, outcome->fault_count);
     WRITE_ROWS(sink, EVENT, outcome->events, outcome->event_count);
     WRITE_ROWS(sink, LOSS, outcome->disk_losses, outcome->disk_loss_count);
+    WRITE_ROWS(sink, LEADER_GAP, outcome->leader_gaps, outcome->leader_gap_count);
     WRITE_ROWS(sink, TABLE, outcome->tables, outcome->table_count);
     WRITE_ROWS(sink, SWITCH, outcome->user_log.rows, outcome->user_log.count);
     WRITE_ROWS(sink, COUNTS, &homes->counts, homes->counted);

@@ -28,6 +28,8 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `explore` (search.py) times the runs of a search beside the program alone.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
+`failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
+`elections` (elections.py) counts the elections on bad links and a busy machine, beside those of `--beside`.
 `tls` (peer_tls.py) compares the processor time of replication with and without mutual TLS.
 `cost` (cost.py) compares processor time: the front door with a Region's port, GetItem with nginx, and a strong write
 with a plain one. With `--beside` it also compares costs, latencies, idle Regions and single writers with that build.
@@ -59,6 +61,8 @@ import compare
 import cost
 import dax
 import door
+import elections
+import failover
 import growth
 import homes
 import links
@@ -366,6 +370,12 @@ class Bench:
     def moves(self) -> list[Verdict]:
         return moves.moves()
 
+    def failover(self) -> list[Verdict]:
+        return failover.failover(self.options.runs or failover.KILLS)
+
+    def elections(self) -> list[Verdict]:
+        return elections.elections(self.options.beside, self.options.runs or elections.SEEDS)
+
     def beside(self) -> list[Verdict]:
         return compare.beside(self.options.beside, self.options.runs or TURNS, self.options.seconds)
 
@@ -379,7 +389,7 @@ class Bench:
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves", "start",
-         "links", "neighbours", "unused", *COST_PARTS)
+         "links", "neighbours", "unused", "failover", "elections", *COST_PARTS)
 
 
 def read_options() -> argparse.Namespace:
@@ -403,10 +413,10 @@ def read_options() -> argparse.Namespace:
     unknown = [part for part in options.parts if part not in PARTS]
     if unknown:
         parser.error(f"--only: there is no part {', '.join(unknown)}; there are {', '.join(PARTS)}")
-    if {"catchup", "start"} & set(options.parts) and not options.beside:
-        parser.error("--only catchup or start needs --beside BUILD")
+    if {"catchup", "start", "elections"} & set(options.parts) and not options.beside:
+        parser.error("--only catchup, start or elections needs --beside BUILD")
     if options.beside:
-        if not {"start", "explore", "unused", *COST_PARTS} & set(options.parts):  # they compare the builds themselves
+        if not {"start", "explore", "unused", "elections", *COST_PARTS} & set(options.parts):  # these compare builds
             options.parts.append("beside")
         if not os.access(os.path.join(options.beside, "tidemark"), os.X_OK):
             parser.error(f"--beside: there is no program {options.beside}/tidemark")
@@ -421,10 +431,11 @@ def main() -> None:
     tools += ["h2load"] if "neighbours" in options.parts else []
     tools += ["valgrind"] if {"door", "homes", "metrics", "start", "explore"} & set(options.parts) else []
     tools += ["nginx"] if {"cost", "cost-door", "cost-plain", "cost-switch"} & set(options.parts) else []
+    tools += ["etcd"] if "failover" in options.parts else []
     missing = [tool for tool in tools if not shutil.which(tool)]
     if missing or not os.access(f"{BUILD}/tidemark", os.X_OK):
         sys.exit(f"Missing: {', '.join(missing) or 'a release build'}. apt-get install wrk nghttp2-client "
-                 "nginx-light util-linux nodejs npm valgrind; ./up builds.")
+                 "nginx-light util-linux nodejs npm valgrind etcd-server; ./up builds.")
     if {"store", "store-hour"} & set(options.parts) and not postgresql.PROGRAMS:
         sys.exit(postgresql.MISSING)
     if "store" in options.parts and not os.access(store.DELETES_PROGRAM, os.X_OK):

@@ -251,6 +251,17 @@ enum door_choice door_choose(struct cluster *cluster, const struct http_request 
     return (*ret)->witness ? DOOR_WITNESS : DOOR_FOUND;
 }
 
+/* Logs the first placeholder Region, because one such as "undefined" may be the client's bug. */
+static void log_placeholder(struct door_route *route, struct bytes name)
+{
+    if (route->placeholder_logged || !sigv4_means_first(name))
+        return;
+    route->placeholder_logged = true;
+    fprintf(stderr, "tidemark: '%.*s' is no AWS Region. Requests for such placeholders go to %s\n",
+            (int)(name.len < NAME_SHOWN_MAX ? name.len : NAME_SHOWN_MAX), (const char *)name.at,
+            route->cluster->regions[0].name);
+}
+
 struct region_process *door_route(struct door_route *route, struct exchange *exchange,
                                   bool *ret_assumed)
 {
@@ -268,6 +279,7 @@ struct region_process *door_route(struct door_route *route, struct exchange *exc
         answer_self(route, exchange, API_INTERNAL, API_UNKNOWN_ENCODING);
         return NULL;
     }
+    log_placeholder(route, signed_for);
     *ret_assumed = choice == DOOR_ASSUMED;
     switch (choice) {
     case DOOR_MISMATCH:

@@ -13,6 +13,7 @@ struct door_route {
     struct cluster *cluster;
     struct door_recorder *recorder;
     uint64_t answers; /* numbers the request ids of our own answers */
+    bool placeholder_logged;
 };
 
 /* NULL: the exchange is answered. *ret_assumed: the request names no Region. */

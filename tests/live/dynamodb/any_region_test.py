@@ -211,6 +211,7 @@ class OnDemand(Test):
             self.assertIn(f":{USA}:", cluster.sdk(name).describe_table(TableName=table)["Table"]["TableArn"])
             self.assertIn(table, Client(name, cluster.port(USA)).call("ListTables")["TableNames"])
             self.refused("InvalidSignatureException", EUROPE, Client(name, cluster.port(EUROPE)).call, "ListTables")
+        self.assertEqual([name in cluster.log_tail() for name in ("'localhost'", "'dummy'")], [True, False])
 
     @unittest.skipUnless(has_ipv6(), "this machine has no ::1")
     def test_ipv6_loopback(self):

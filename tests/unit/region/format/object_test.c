@@ -202,7 +202,7 @@ static void test_ion_is_written_as_aws_writes_it(void **state)
     ion_write_item(&ion, s3_record_parse(buf_view(&text), false, &arena)->keys->attributes);
     buf_append_u8(&ion, 0);
     assert_string_equal(
-        ion.at,
+        (const char *)ion.at,
         quoted(&text,
                "{a:$dynamodb_NS::[-0.05,0.,103.,2d3],b:{{AAE=}},`c-d`:[null,{}],`null`:false}"));
 }

@@ -132,7 +132,7 @@ static void test_any_number_of_shares_gives_one_result(void **state)
         present_summary(&campaign, &text);
         buf_append_u8(&text, 0);
         assert_string_equal(
-            text.at,
+            (const char *)text.at,
             "loss: wrong: 98 of 100 runs passed, 2 wrong\n"
             "  RPO: median 50 writes, 99 % at most 99, worst 100 (seed 100)\n"
             "  RPO in time: median 52 ms, 99 % at most 100 ms, worst 100 ms (seed 100); unknown in "

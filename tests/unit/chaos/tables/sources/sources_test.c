@@ -294,7 +294,7 @@ static bool assert_tables(const char *path, const char *parameter, const char *w
         for (const struct table_plan *plan = plans.first; plan != NULL; plan = plan->next)
             buf_printf(&outcome, "%s ", region_id_name(plan->replicas[0].region));
     buf_append_u8(&outcome, 0);
-    assert_string_equal(outcome.at, wanted);
+    assert_string_equal((const char *)outcome.at, wanted);
     return strstr(buf_text(&plans.notes), "nested stack") != NULL;
 }
 

@@ -60,7 +60,7 @@ static void read_with(struct reading *reading, const char *text, const char *nam
 static const struct table_plan *read_good(struct reading *reading, const char *text)
 {
     read_with(reading, text, NULL, NULL);
-    assert_string_equal(reading->error.at, "");
+    assert_string_equal((const char *)reading->error.at, "");
     assert_true(reading->good);
     return reading->plans.first;
 }
@@ -82,7 +82,7 @@ static void assert_regions(const struct table_plan *plan, const char *wanted)
     for (uint32_t i = 0; i < plan->replica_count; i++)
         buf_printf(&names, "%s ", region_id_name(plan->replicas[i].region));
     names.at[names.len - 1] = 0;
-    assert_string_equal(names.at, wanted);
+    assert_string_equal((const char *)names.at, wanted);
 }
 
 static void a_description_becomes_a_request(void **state)
@@ -112,7 +112,7 @@ static void a_description_becomes_a_request(void **state)
     assert_string_equal(plan->expiry, "until");
     assert_json(plan->replicas[0].tags, "[{'Key':'team','Value':'7'}]");
     assert_json(plan->item_paths, "['dir/items/o.json']");
-    assert_string_equal(reading.plans.notes.at, "");
+    assert_string_equal((const char *)reading.plans.notes.at, "");
 }
 
 #define SEEN_IN(own, other, tag)                                                                   \
@@ -168,13 +168,13 @@ static void given_values_win(void **state)
     for (size_t i = 0; i < array_len(cases); i++) {
         struct reading reading cleanup(reading_deinit);
         read_with(&reading, cases[i][0], cases[i][1], cases[i][2]);
-        assert_string_equal(reading.error.at, "");
+        assert_string_equal((const char *)reading.error.at, "");
         assert_string_equal(reading.plans.first->name, cases[i][3]);
     }
     struct reading reading cleanup(reading_deinit);
     read_with(&reading, NAMED("!Ref Stage, TableClass: !Ref Stage") SECTIONS, "Stage", "qa");
     assert_string_equal(
-        reading.error.at,
+        (const char *)reading.error.at,
         "dir/f:6: Parameters.Stage: 'qa' is not among the AllowedValues: dev, prod\n");
 }
 
@@ -192,7 +192,7 @@ static void what_tidemark_lacks_is_noted(void **state)
                 "{'Enabled':true,'SSEType':'KMS'}");
     assert_json(plan->replicas[0].tags, "[{'Key':'b','Value':'2'}]");
     assert_string_equal(
-        reading.plans.notes.at,
+        (const char *)reading.plans.notes.at,
         "dir/f:2: Orders: left out: a tag: only a deployment knows its value\n"
         "dir/f:2: Orders: left out: KMSMasterKeyId: only a deployment knows K.Arn: give it with "
         "--parameters K.Arn=VALUE\n"

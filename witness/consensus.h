@@ -225,7 +225,8 @@ bool consensus_frame_place(struct bytes frame, struct consensus_place *ret);
 /* ---- Figures, between steps ---- */
 
 /* A time without a leader, in mono_ns. It begins when the old leader was last heard by either of
- * the two members that elect the new one, or when they woke. It ends when the new leader serves. */
+ * the two members that elect the new one, or when they woke. If the old leader stepped down, it
+ * begins when that one last heard a follower. It ends when the new leader serves. */
 struct consensus_gap {
     uint64_t from_ns, to_ns;
 };

@@ -169,6 +169,7 @@ static bool decode_body(const PB(Frame) * from, struct budget *budget, struct co
         to->last_index = from->pre_vote->last_index;
         to->last_term = from->pre_vote->last_term;
         to->asked_ns = from->pre_vote->asked_ns;
+        to->leaderless_ns = from->pre_vote->leaderless_ns;
         return true;
     case PB_IS(PRE_VOTE_RESPONSE):
         to->kind = MESSAGE_PRE_VOTE_RESPONSE;

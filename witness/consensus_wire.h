@@ -53,7 +53,7 @@ struct consensus_message {
 
     uint64_t next_term, asked_ns;   /* PRE_VOTE, PRE_VOTE_RESPONSE */
     uint64_t last_index, last_term; /* PRE_VOTE, VOTE, VOTE_RESPONSE; last_index also APPEND */
-    uint64_t leaderless_ns;         /* VOTE_RESPONSE */
+    uint64_t leaderless_ns;         /* PRE_VOTE, VOTE_RESPONSE */
     bool transfer;                  /* VOTE */
     bool granted;                   /* PRE_VOTE_RESPONSE, VOTE_RESPONSE */
 

@@ -115,6 +115,7 @@ static struct bytes encode_election(const struct consensus_message *from, PB(Fra
         pre_vote.next_term = from->next_term;
         pre_vote.last_index = from->last_index;
         pre_vote.last_term = from->last_term;
+        pre_vote.leaderless_ns = from->leaderless_ns;
         pre_vote.asked_ns = from->asked_ns;
     } else if (from->kind == MESSAGE_PRE_VOTE_RESPONSE) {
         frame->body_case = PB_IS(PRE_VOTE_RESPONSE);

@@ -82,6 +82,11 @@ void consensus_adopt_term(struct consensus *c, uint64_t term)
     consensus_requests_restart(c);
 }
 
+static uint64_t leaderless_ns(const struct consensus *c)
+{
+    return c->led_ns == 0 ? 0 : max_u64(c->now - c->led_ns, 1);
+}
+
 static void ask_votes(struct consensus *c, enum consensus_message_kind kind)
 {
     c->votes = (uint8_t)(1u << c->config.self);
@@ -91,6 +96,7 @@ static void ask_votes(struct consensus *c, enum consensus_message_kind kind)
         struct consensus_message m = consensus_message_to(c, kind, peer);
         m.next_term = c->hard.term + 1;
         m.asked_ns = c->now;
+        m.leaderless_ns = leaderless_ns(c);
         m.last_index = last_index(c);
         m.last_term = last_term(c);
         m.transfer = c->transfer_vote;
@@ -164,6 +170,10 @@ static bool outranks(const struct consensus *c, const struct consensus_message *
 void consensus_on_pre_vote(struct consensus *c, const struct consensus_message *m)
 {
     consensus_wake_leader(c);
+    /* A leader that has stepped down knows best since when. Its last heartbeats may have waited for
+     * us, as during a pause. */
+    if (m->source == c->leader && m->term == c->hard.term && m->leaderless_ns < c->now)
+        c->led_ns = min_u64(c->led_ns, c->now - m->leaderless_ns);
     bool vacant = m->next_term > c->hard.term && !content(c) &&
                   c->hard.standing == CONSENSUS_FULL && m->standing == CONSENSUS_FULL;
     struct consensus_message answer = consensus_message_to(c, MESSAGE_PRE_VOTE_RESPONSE, m->source);
@@ -205,7 +215,7 @@ void consensus_on_vote(struct consensus *c, const struct consensus_message *m)
     struct consensus_message answer = consensus_message_to(c, MESSAGE_VOTE_RESPONSE, m->source);
     answer.last_index = last_index(c);
     answer.last_term = last_term(c);
-    answer.leaderless_ns = c->led_ns == 0 ? 0 : max_u64(c->now - c->led_ns, 1);
+    answer.leaderless_ns = leaderless_ns(c);
     bool free = c->hard.voted_for == CONSENSUS_NOBODY || c->hard.voted_for == m->source;
     answer.granted = m->term == c->hard.term && role(c) == CONSENSUS_FOLLOWER &&
                      c->leader == CONSENSUS_NOBODY && free && would_vote(c, m);

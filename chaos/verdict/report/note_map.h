@@ -82,8 +82,8 @@ NOTE(WAIT_OF_ONE, FIGURE, "Failover", "<{bound}: >one request, {from}<, after {w
 NOTE(WAIT_OPEN, FIGURE, "Failover", "since {from}")
 NOTE(NO_ERRORS, FIGURE, "Failover", "No request failed, so that is the slowest write's time.")
 NOTE(NO_LEADER, FIGURE, "No leader", "A partition of strong table {table} had no leader for "
-     "{duration}<, and still has none{-open}>. An election needs two members, and its time is "
-     "Tidemark's own, not your program's or AWS's.")
+     "{duration}<, and still has none{-open}>. While two members reach each other, that time is "
+     "Tidemark's own election, and does not predict AWS's.")
 NOTE(MORE_NO_LEADER, FIGURE, "No leader", "{count} shorter time[ is|s are] not shown.")
 NOTE(SLOWEST_WRITE, FIGURE, "Slowest", "The slowest write took {duration}.")
 NOTE(ERRORS, FIGURE, "Errors", "{-count}Of {requests} request[|s],< {failed_writes} write[|s] "

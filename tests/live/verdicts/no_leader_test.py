@@ -37,6 +37,10 @@ class NoLeader(unittest.TestCase):
         client = self.cluster.client(region, through_door=True)
         wait_until("a write succeeds", lambda: [client.put("accounts", pk="a")])
 
+    def leader(self):
+        """Of the partition that was written."""
+        return max(groups_of(self.cluster, "accounts"), key=lambda group: group["last"])["leader"]
+
     def report(self):
         report = self.cluster.command("report", "--json")
         notes.check_explained(report)
@@ -45,7 +49,7 @@ class NoLeader(unittest.TestCase):
     def test_an_idle_table_counts_from_its_first_request(self):
         self.start()
         notes.none(self.report(), "no_leader")
-        leader = max(groups_of(self.cluster, "accounts"), key=lambda group: group["last"])["leader"]
+        leader = self.leader()
         self.cluster.command("region", "pause", leader)
         time.sleep(ELECTION_S)  # nobody misses the leader yet
         began = time.monotonic()
@@ -65,6 +69,19 @@ class NoLeader(unittest.TestCase):
         notes.one(report, "not_recovered", leaderless=True, led=False)
         self.cluster.command("region", "restart", JAPAN)
         self.write(EUROPE)
+        self.assertGreater(notes.one(self.report(), "no_leader", open=False)["duration"], lasting["duration"])
+
+    def test_heartbeats_that_waited_for_paused_followers_hide_no_outage(self):
+        self.start()
+        leader = self.leader()
+        followers = set(REGIONS) - {leader}
+        for region in followers:
+            self.cluster.command("region", "pause", region)
+        self.assertRaises(ApiError, self.cluster.client(leader, through_door=True).put, "accounts", pk="a")
+        lasting = notes.one(self.report(), "no_leader", open=True)
+        for region in followers:
+            self.cluster.command("region", "resume", region)
+        self.write(leader)
         self.assertGreater(notes.one(self.report(), "no_leader", open=False)["duration"], lasting["duration"])
 
     def test_a_run_saves_the_time_for_a_recheck(self):

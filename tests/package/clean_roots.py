@@ -243,7 +243,7 @@ class Compose(unittest.TestCase):
         container = self.enterContext(subprocess.Popen(
             [*CONTAINER, *self.command("tidemark")], stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL))
         self.addCleanup(container.kill)
-        self.first_process, = wait_until("the container has a process", lambda: children_of(container.pid))
+        self.first_process = wait_until("the container has a process", lambda: children_of(container.pid))[0]
         health = image.programs["HEALTHCHECK"]
         wait_until("the container is healthy", lambda: [self.execute("tidemark", *health)])
         self.assertNotEqual(os.stat(f"/proc/{self.first_process}").st_uid, 0)

@@ -151,12 +151,16 @@ static uint32_t batch(const struct consensus *c, uint64_t from)
     return count;
 }
 
-/* The longest of the followers' last round trips. The leader's own estimate falls slowly, and an
- * idle follower would keep such a high value until it wakes. */
+/* The longest last round trip to a follower that still responds. The leader's own estimate falls
+ * slowly, and an idle follower would keep such a high value until it wakes. */
 static uint64_t latest_round_trip(const struct consensus *c)
 {
     uint64_t longest = 0;
-    each_peer(c, i) longest = max_u64(longest, c->peers[i].round_trip_ns);
+    each_peer(c, i)
+    {
+        if (c->now - c->peers[i].heard_ns < consensus_patience(c))
+            longest = max_u64(longest, c->peers[i].round_trip_ns);
+    }
     return longest;
 }
 

@@ -160,6 +160,25 @@ static void test_a_vote_names_the_voters_log_and_its_last_leader(void **state)
     one_end(&one);
 }
 
+/* A follower waits two such round trips before it repeats a lost proposal. */
+static void test_a_dead_followers_round_trip_is_forgotten(void **state)
+{
+    (void)state;
+    struct one one = {0};
+    serve(&one);
+    time_out(&one);
+    struct consensus_message m = has(2, 1, 1, last_sent(&one, 2, MESSAGE_APPEND)->round);
+    one.now += 100 * ms;
+    frame(&one, &m);
+    assert_int_equal(last_sent(&one, 1, MESSAGE_APPEND)->round_trip_us, 100000);
+    for (uint64_t end = one.now + 300 * ms; one.now < end; time_out(&one)) {
+        m = has(1, 1, 1, last_sent(&one, 1, MESSAGE_APPEND)->round);
+        frame(&one, &m);
+    }
+    assert_int_equal(last_sent(&one, 1, MESSAGE_APPEND)->round_trip_us, 0);
+    one_end(&one);
+}
+
 /* If member 1 leads term 2 too, an echo of round 99 would confirm its strong reads of that term. */
 static void test_a_refusal_echoes_no_round_of_an_earlier_term(void **state)
 {
@@ -182,6 +201,7 @@ int main(void)
         cmocka_unit_test(test_a_grant_counts_for_one_suspicion),
         cmocka_unit_test(test_a_slow_request_wakes_the_other_follower),
         cmocka_unit_test(test_a_vote_names_the_voters_log_and_its_last_leader),
+        cmocka_unit_test(test_a_dead_followers_round_trip_is_forgotten),
         cmocka_unit_test(test_a_refusal_echoes_no_round_of_an_earlier_term),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

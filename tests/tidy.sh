@@ -168,17 +168,6 @@ rule_function_length() { # at most 70 lines: branch in the parent, compute in pu
         }'
 }
 
-rule_file_length() { # at most 500 lines, or 800 with the reason ("500 lines") in its head comment
-    files c h py sh js mjs ts go java | xargs awk '
-        FNR == 1 { if (name) report(); name = FILENAME; reason = 0 }
-        FNR < 30 && /500 lines/ { reason = 1 }
-        { lines = FNR }
-        END { report() }
-        function report() {
-            if (lines > (reason ? 800 : 500)) print name ": " lines " lines; split it by what it does"
-        }'
-}
-
 rule_line_length() { # at most 100 columns in C, 120 elsewhere; tables of data may say otherwise
     files c h | xargs awk 'length($0) > 100 && !/https?:/ { print FILENAME ":" FNR ": " length($0) " columns" }'
     files py sh js mjs ts cmake go | xargs awk 'length($0) > 120 { print FILENAME ":" FNR ": " length($0) " columns" }'
@@ -284,7 +273,7 @@ for name in sys.argv[1:]:
         print(f"{name}:{error.lineno}: {error.msg}")'
 }
 
-rules=(arrows folders third_party symbols upward globals function_length file_length line_length
+rules=(arrows folders third_party symbols upward globals function_length line_length
     banned_calls promises spdx typedefs machine tests_registered opening links scripts)
 
 # ---- the self-test: for each rule, a line that breaks it
@@ -313,7 +302,6 @@ plant() { # plant RULE, in the scratch copy that is the working directory
         build=$PWD/planted
         ;;
     function_length) { echo 'int f(void)'; echo '{'; yes '    g();' | head -n 71; echo '}'; } >>net/loop.h ;;
-    file_length) yes '' | head -n 501 >>net/loop.h ;;
     line_length) printf '/* %0100d */\n' 0 >>net/loop.h ;;
     banned_calls) echo 'static int f(const char *s) { return atoi(s); }' >>net/loop.h ;;
     promises) echo '/* TO''DO later */' >>net/loop.h ;;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* This file is one table in the order of the help, so it may have more than 500 lines. */
+/* This file is one table in the order of the help. */
 
 #include "chaos/cli/command_table.h"
 

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Every key of a scenario file: its type, bounds, default and meaning. The file has more than
- * 500 lines, so that all keys are found in one place. */
+/* Every key of a scenario file: its type, bounds, default and meaning. */
 
 #include "chaos/scenario/fields.h"
 

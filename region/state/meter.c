@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See meter.h. Rates are looked up at each use, so a change of throughput holds at once. The file
- * has more than 500 lines, because clients and replication draw on the same buckets. */
+/* See meter.h. Rates are looked up at each use, so a change of throughput holds at once. */
 
 #include "region/state/meter.h"
 

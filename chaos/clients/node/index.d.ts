@@ -1,5 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
-// It has more than 500 lines because TypeScript takes the types of the package from this one file.
 /// <reference lib="esnext.disposable" />
 
 import type { Item, StreamHandler, Trigger, TriggerOptions } from './lib/trigger_types.js';

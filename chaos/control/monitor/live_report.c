@@ -12,9 +12,7 @@
  * A job about one item looks it up in the Regions before it reads the ledgers.
  *
  * A job that lists the journal skips the ledgers, and makes a page in place of judging. It is
- * paused until the next page is asked for, so a slow reader holds up no report.
- *
- * The file has over 500 lines, so that all stages stand in one place. */
+ * paused until the next page is asked for, so a slow reader holds up no report. */
 
 #include <malloc.h>
 

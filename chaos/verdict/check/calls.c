@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Tries are sorted by item and id, which gives the SDK's calls. Those of items with an unanswered
- * try are sorted again by digest, and joined. Then each version is given to its call.
- *
- * The file has over 500 lines, because these steps share one sorted list. */
+ * try are sorted again by digest, and joined. Then each version is given to its call. */
 
 #include "chaos/verdict/check/calls.h"
 

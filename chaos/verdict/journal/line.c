@@ -3,9 +3,7 @@
  * printf. It leaves out members that are zero, empty or false.
  *
  * Each getter of the reader returns a value within its limit, and notes the first member that is
- * wrong. Nothing is visited unless the whole line is right.
- *
- * The file has over 500 lines, so that the writer and the reader change together. */
+ * wrong. Nothing is visited unless the whole line is right. */
 
 #include "chaos/verdict/journal/line.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes result.json, all figures of a run for machines. Each kind of object is a table of
  * MEMBER(key, type, value, description), from which both the object and its schema are made.
- * result.h lists the types. The file has over 500 lines, so that all members stand in one place.
+ * result.h lists the types.
  *
  * Times are whole ns, moments are since the run began, and null is "never" or "nothing to measure".
  * Lists that grow with the run are cut, and their counts are not. The console reads only the

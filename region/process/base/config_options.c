@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The table of names: what each means, its default and its bounds, and the function that reads its
- * value. The file passes 500 lines because it grows with each name. */
+ * value. */
 
 #include <errno.h>
 #include <inttypes.h>

@@ -7,9 +7,7 @@
  * more is written through that handle. It stays open for reads, which need no space, and each later
  * write first makes sure that there is room (by taking it, in a spare file), then closes the
  * database, gives the room back, and opens it again: recovery needs that room to turn its log into
- * a table. Readers wait for the swap on a lock.
- *
- * The file passes 500 lines because every call of LevelDB must follow these rules. */
+ * a table. Readers wait for the swap on a lock. */
 
 #include "region/process/store/store_leveldb.h"
 

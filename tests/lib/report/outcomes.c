@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The model: operations take effect one after the other, in an order that is known. Under strong
  * consistency there is one item of each key; under eventual consistency each Region has its own,
- * and a write reaches the others a delay later, unless a split holds it or its Region is gone. It
- * has more than 500 lines, as the plans are of no use without the model that follows them. */
+ * and a write reaches the others a delay later, unless a split holds it or its Region is gone. */
 
 #include "outcomes.h"
 

@@ -2,7 +2,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The console in a real browser: what it shows agrees with the status, a keyboard alone can cut a link and bring
 down a region, and the page asks nobody else for anything. With TIDEMARK_SHOTS=FOLDER it leaves pictures there.
-The file has more than 500 lines, because all its tests share one browser and one cluster.
 """
 
 import http.client

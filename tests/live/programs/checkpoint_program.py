@@ -6,7 +6,7 @@ Each item has a `trail`, the names of the calls whose data it holds: a put begin
 
 The program gives a request up by closing the sending side of its connection. The front door takes that as a client
 that has left. The test still overhears the answer, and so knows when a request that was given up has been carried
-out. The file has over 500 lines, as the styles and the stopwatch share the ledger."""
+out."""
 
 import contextlib
 import http.client

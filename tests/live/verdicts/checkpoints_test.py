@@ -3,7 +3,7 @@
 """Everything that `tidemark up` says about missing writes and failover, against a program's own ledger. A seed draws
 the program's style (checkpoint_program.py), its calls and the faults. At checkpoints during the faults and after
 healing, each output must agree with the oracle (checkpoint_oracle.py), or say that it does not know. Such answers are
-counted, so that they cannot hide errors. The file has over 500 lines, as all checks share the state of one run."""
+counted, so that they cannot hide errors."""
 
 import collections
 import json

@@ -5,7 +5,7 @@
 The truth comes from the test's own record, lib/write_record.py. Each report must also account for every write, and
 neither healing the links nor moving all clocks may change an exact count. Even seeds are *plain*: they use only the
 front door, one start of `up`, and no client that resets its connection. At most 2 % of their reports may be unknown.
-A seed repeats its choices, but not the kernel's timing. The file has over 500 lines, as it lists every action.
+A seed repeats its choices, but not the kernel's timing.
 """
 
 import argparse

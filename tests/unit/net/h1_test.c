@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* HTTP/1.1 without sockets: each input is fed whole, byte by byte and cut at random, and must give
- * the same requests and the same answers.
- *
- * The file passes 500 lines because all its cases share that way of feeding. */
+ * the same requests and the same answers. */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The rules that random schedules break only after hours, one by one: a single member, whose peers
  * are frames made by hand. In a build with planted bugs, the name of one as argument plants it, and
- * a test must fail. It passes 500 lines because each rule that is added needs the same member and
- * the same frames. */
+ * a test must fail. */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,8 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Writes and reads events.ndjson, which holds all of the evidence but for the
  * history. The first line is "run". Each kind of line is a row of `kinds`: a table of fields, and a
- * function that checks a line and adds it to the evidence. The file has over 500 lines, so that all
- * kinds stand in one place. */
+ * function that checks a line and adds it to the evidence. */
 
 #include "chaos/verdict/report/record/saved.h"
 

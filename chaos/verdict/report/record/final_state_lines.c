@@ -7,9 +7,7 @@
  *     ( table  ( log  known* )*  numbers*  removal*  ( absence  known* )*  item* )*
  *
  * Keys and the names of their attributes are compared with the journal's. So they are kept as they
- * are, and do not pass text_output.h as other texts do.
- *
- * The file has over 500 lines, because the writer and the reader share the tables of fields. */
+ * are, and do not pass text_output.h as other texts do. */
 
 #include "chaos/verdict/report/record/saved.h"
 

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* More than 500 lines, as there is a row for each refusal. Requests and their answers, as tables:
- * each row is one call on a small database that the group's setup has filled. `expect` is the whole
- * body, or a part of it when it starts with "~". */
+/* Requests and their answers, as tables: each row is one call on a small database that the group's
+ * setup has filled. `expect` is the whole body, or a part of it when it starts with "~". */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* More than 500 lines, as every step of a membership change is crashed once. The control plane:
- * tables come, change and go; replicas join and leave, whoever crashes or cannot be reached
- * meanwhile. */
+/* The control plane: tables come, change and go; replicas join and leave, whoever crashes or cannot
+ * be reached meanwhile. */
 
 #include <setjmp.h>
 #include <stdarg.h>

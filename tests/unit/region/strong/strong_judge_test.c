@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A start over the rows of a consensus group, damaged in every way: it gives what is right, and
  * says so when something that was durable is gone. Whatever the judge says, a member starts from
- * it. The file passes 500 lines because the cases and their random twin share one disk. */
+ * it. */
 
 #include <setjmp.h>
 #include <stdarg.h>

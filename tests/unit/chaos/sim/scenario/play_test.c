@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A scenario in virtual time: every verb and workload that is not refused can be played, does what
- * it says and is undone; what cannot be is refused by name; and a replay is the same run.
- * The file has more than 500 lines, because all its cases vary one scenario. */
+ * it says and is undone; what cannot be is refused by name; and a replay is the same run. */
 
 #include <setjmp.h>
 #include <stdarg.h>

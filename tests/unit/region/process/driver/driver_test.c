@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The driver with the real core on a store that fails when the test says so. The file passes
- * 500 lines because all cases share that store and its loop. */
+/* The driver with the real core on a store that fails when the test says so. */
 
 #include "region/process/driver/driver.h"
 

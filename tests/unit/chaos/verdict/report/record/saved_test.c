@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A run that is saved and read is the same run: it is judged alike, and saving it again gives the
- * same bytes. What no run could have written is refused by its line.
- * The file has more than 500 lines, because all its cases share the helpers for a directory. */
+ * same bytes. What no run could have written is refused by its line. */
 
 #include <setjmp.h>
 #include <stdarg.h>

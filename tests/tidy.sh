@@ -273,8 +273,12 @@ for name in sys.argv[1:]:
         print(f"{name}:{error.lineno}: {error.msg}")'
 }
 
+rule_version() { # all packages have the same version
+    { chaos/package/version.sh >/dev/null; } 2>&1
+}
+
 rules=(arrows folders third_party symbols upward globals function_length line_length
-    banned_calls promises spdx typedefs machine tests_registered opening links scripts)
+    banned_calls promises spdx typedefs machine tests_registered opening links scripts version)
 
 # ---- the self-test: for each rule, a line that breaks it
 
@@ -312,6 +316,7 @@ plant() { # plant RULE, in the scratch copy that is the working directory
     opening) echo '/* SPDX-License-Identifier: Apache-2.0 */' >net/silent.c ;;
     links) echo '[the plan](no-such-page.md)' >>README.md ;;
     scripts) echo 'if then' >>up ;;
+    version) sed -i 's/^appVersion: /&1/' chaos/chart/Chart.yaml ;;
     esac
 }
 

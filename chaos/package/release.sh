@@ -4,7 +4,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../.."
 . .ci/packages.sh
-version=$(sed -nE 's/^project\(tidemark VERSION ([0-9.]+) .*/\1/p' CMakeLists.txt)
+version=$(chaos/package/version.sh)
 
 refuse() {
     printf '%s\n' "$@" >&2

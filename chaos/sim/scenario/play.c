@@ -10,8 +10,7 @@
 #include "chaos/scenario/accounts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
-
-enum { KIB = 1024, MIB = 1024 * 1024 };
+#include "region/core/limit_map.h"
 
 void play_later(struct play *play, uint64_t at_ns, int kind, uint64_t id, uint64_t generation)
 {
@@ -99,38 +98,11 @@ static void configure(struct play *play)
 {
     struct region_config *config = &play->cluster.config;
     const struct scenario_cluster *cluster = &play->scenario->cluster;
-    *config = (struct region_config){
-        .clock_mode = cluster->clock == SCENARIO_WALL ? HLC_WALL : HLC_HYBRID,
-        .clock_ahead_ms_max = 500,
-        .partitions_per_table = 4,
-        .tables_max = 10,
-        .operations_in_flight_max = 10000,
-        .persist_bytes_max = 64 * MIB,
-        .item_cache_bytes_max = 8 * MIB,
-        .read_delay_bytes_max = 64 * MIB,
-        .lease_ms = ZONE_LEASE_MS,
-        .call_timeout_ms = 2000,
-        .ledger_rows_max = 1000000,
-        .capacity_declared = cluster->capacity != SCENARIO_CAPACITY_OFF,
-        .capacity_ranges = cluster->capacity == SCENARIO_CAPACITY_RANGES,
-        .replication = {.window_bytes_max = 4 * MIB,
-                        .batch_bytes_max = 256 * KIB,
-                        .batch_records_max = 500,
-                        .frame_bytes_max = MIB,
-                        .heartbeat_ms = 200,
-                        .silence_ms_max = 10000,
-                        .log_bytes_max = UINT64_C(256) * MIB,
-                        .tombstone_grace_ms = 3600000,
-                        .apply_bytes_max = 4 * MIB},
-        .strong = {.heartbeat_ms = 100,
-                   .election_ms = 500,
-                   .election_ms_max = 10000,
-                   .request_timeout_ms = 2000,
-                   .retry_ms = 200,
-                   .placement_ms = 60000,
-                   .relay_silence_ms = 300,
-                   .log_bytes_max = 16 * MIB},
-    };
+    *config = region_config_default();
+    config->clock_mode = cluster->clock == SCENARIO_WALL ? HLC_WALL : HLC_HYBRID;
+    config->capacity_declared = cluster->capacity != SCENARIO_CAPACITY_OFF;
+    config->capacity_ranges = cluster->capacity == SCENARIO_CAPACITY_RANGES;
+    config->ledger_rows_max *= 10; /* the judge needs every conflict of hours of virtual time */
     if (play->replay->trace)
         config->trace = config->replication.trace =
             (struct trace){sim_cluster_trace, &play->cluster, TRACE_DEBUG};

@@ -16,6 +16,7 @@
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 #include "region/api/store_url.h"
+#include "region/core/limit_map.h"
 #include "region/process/base/config_internal.h"
 
 /* ---- The file ---- */
@@ -300,7 +301,6 @@ static void set_defaults(struct config *config)
     config->listen = xstrdup("127.0.0.1:8000");
     config->sync = true;
     config->log_level = TRACE_INFO;
-    config->core.clock_mode = HLC_HYBRID;
     config_set_limits(config);
     config->core.item_cache_bytes_max = UINT64_MAX; /* not set: its default depends on the engine */
 }
@@ -381,8 +381,8 @@ static void fill_cores(struct config *config)
     enum { CALL_ENVELOPE_BYTES = 16 }; /* ControlMessage with its checksum */
     /* An item in the cache needs no read, which is dear across a network. */
     if (core->item_cache_bytes_max == UINT64_MAX)
-        core->item_cache_bytes_max = config->store ? 256 << 20 : 8 << 20;
-    core->strong.creator_leads = true;
+        core->item_cache_bytes_max =
+            config->store ? 256 * MIB : region_config_default().item_cache_bytes_max;
     core->call_bytes_max = config->server.message_bytes_max - CALL_ENVELOPE_BYTES;
     core->peer_count = core->replication.peer_count = config->peer_count;
     core->replication.region = core->region;

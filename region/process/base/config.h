@@ -4,7 +4,7 @@
 
 /* The settings of the process, read from flags and a YAML file into one struct. A flag and the
  * file's key have the same name and rule; flags win. Every limit is such a key. config_options.c
- * lists them with their defaults and bounds. */
+ * and region/core/limit_map.h list them with their defaults and bounds. */
 
 #include <stdbool.h>
 #include <stddef.h>

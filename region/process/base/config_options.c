@@ -11,15 +11,10 @@
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
 #include "conflict/region_id.h"
-#include "conflict/zone.h"
 #include "region/api/harness/clock.h"
+#include "region/core/limit_map.h"
 #include "region/process/base/config_internal.h"
 #include "region/process/base/log.h"
-
-#define KIB UINT64_C(1024)
-#define MIB (1024 * KIB)
-#define GIB (1024 * MIB)
-#define HOUR_MS UINT64_C(3600000)
 
 /* ---- Limits ---- */
 
@@ -34,48 +29,15 @@ struct limit {
         name, offsetof(struct config, member), sizeof(((struct config *)0)->member), low, high,    \
             standard                                                                               \
     }
+#define CORE_LIMIT(name, member, low, high, standard) LIMIT(name, core.member, low, high, 0),
+#define STRONG_LIMIT(name, member, low, high, standard)                                            \
+    LIMIT(CONFIG_SECTION "." name, core.strong.member, low, high, 0),
 
 static const struct limit limits[] = {
-    LIMIT("partitions", core.partitions_per_table, 1, TABLE_PARTITIONS_MAX, 4),
-    LIMIT("tables-max", core.tables_max, 1, 100000, 2500),
-    LIMIT("operations-in-flight-max", core.operations_in_flight_max, 1, 1000000, 10000),
-    LIMIT("persist-bytes-max", core.persist_bytes_max, MIB, 16 * GIB, 64 * MIB),
-    LIMIT("item-cache-bytes-max", core.item_cache_bytes_max, 0, 64 * GIB, 0),
-    LIMIT("call-timeout-ms", core.call_timeout_ms, 10, HOUR_MS, 2000),
-    LIMIT("leave-timeout-ms", core.leave_timeout_ms, 3000, 24 * HOUR_MS, 60000),
-    LIMIT("transaction-hold-ms", core.transaction_hold_ms, 0, SETTABLE_MS_MAX, 0),
-    LIMIT("ledger-rows-max", core.ledger_rows_max, 1, 1000000000, 100000),
-    LIMIT("index-delay-ms", core.index_delay_ms, 0, SETTABLE_MS_MAX, 0),
-    LIMIT("read-delay-ms", core.read_delay_ms, 0, SETTABLE_MS_MAX, 0),
-    LIMIT("read-delay-percent", core.read_delay_percent, 1, 100, 100),
-    LIMIT("range-bytes-max", core.range_bytes_max, 64 * KIB, 64 * GIB, 10 * GIB),
-    LIMIT("read-delay-bytes-max", core.read_delay_bytes_max, 64 * KIB, 64 * GIB, 64 * MIB),
-    LIMIT("stale-window-ms", core.stale_window_ms, 0, SETTABLE_MS_MAX, 0),
-    LIMIT("zones-stopped", core.zones_stopped, 0, ZONES_ALL - 1, 0),
-    LIMIT("metadata-stopped", core.metadata_stopped, 0, 1, 0),
-    LIMIT("lease-ms", core.lease_ms, 1, HOUR_MS, ZONE_LEASE_MS),
-    LIMIT("index-allocation-ms", core.index_allocation_ms, 0, HOUR_MS, 200),
-    LIMIT("collection-bytes-max", core.collection_bytes_max, 0, 1024 * GIB, 0),
-    LIMIT("ttl-change-ms", core.expiry_change_ms, 0, 24 * HOUR_MS, 0),
-    LIMIT("ttl-delay-ms", core.expiry_delay_ms, 0, 24 * HOUR_MS, 0),
-    LIMIT("ttl-hold", core.expiry_held, 0, 1, 0),
-    LIMIT("elect-at-start", core.strong.elect_at_start, 0, 1, 0),
-    LIMIT("ttl-takeover-ms", core.expiry_takeover_ms, 0, 24 * HOUR_MS, 60000),
-    LIMIT("history-bytes-max", core.history_bytes_max, MIB, 1024 * GIB, GIB),
-    LIMIT("metrics-bytes-max", metrics_bytes_max, 0, 64 * GIB, 32 * MIB),
-    LIMIT("clock-ahead-ms-max", core.clock_ahead_ms_max, 1, 24 * HOUR_MS, 500),
+    /* The defaults of the core's limits come from region_config_default. */
+    REGION_LIMIT_MAP(CORE_LIMIT) STRONG_LIMIT_MAP(STRONG_LIMIT)
 
-    LIMIT("window-bytes-max", core.replication.window_bytes_max, 64 * KIB, GIB, 4 * MIB),
-    LIMIT("batch-bytes-max", core.replication.batch_bytes_max, KIB, 16 * MIB, 256 * KIB),
-    LIMIT("batch-records-max", core.replication.batch_records_max, 1, 100000, 500),
-    LIMIT("frame-bytes-max", core.replication.frame_bytes_max, MIB, 64 * MIB, MIB),
-    LIMIT("heartbeat-ms", core.replication.heartbeat_ms, 10, HOUR_MS, 200),
-    LIMIT("silence-ms-max", core.replication.silence_ms_max, 100, 24 * HOUR_MS, 10000),
-    LIMIT("log-bytes-max", core.replication.log_bytes_max, MIB, 1024 * GIB, 256 * MIB),
-    LIMIT("tombstone-grace-ms", core.replication.tombstone_grace_ms, 0, 8760 * HOUR_MS, HOUR_MS),
-    LIMIT("apply-bytes-max", core.replication.apply_bytes_max, 64 * KIB, GIB, 4 * MIB),
-
-    LIMIT("connections-max", server.connections_max, 1, 1000000, 0),
+        LIMIT("connections-max", server.connections_max, 1, 1000000, 0),
     LIMIT("head-bytes-max", server.head_bytes_max, KIB, 16 * MIB, 0),
     LIMIT("body-bytes-max", server.body_bytes_max, KIB, GIB, 0),
     LIMIT("body-bytes-total-max", server.body_bytes_total_max, MIB, 64 * GIB, 0),
@@ -87,6 +49,7 @@ static const struct limit limits[] = {
     LIMIT("request-ms-max", server.request_ms_max, 10, 24 * HOUR_MS, 0),
     LIMIT("message-bytes-max", server.message_bytes_max, MIB, 64 * MIB, 0),
 
+    LIMIT("metrics-bytes-max", metrics_bytes_max, 0, 64 * GIB, 32 * MIB),
     LIMIT("cache-bytes", cache_bytes, 64 * KIB, 64 * GIB, 8 * MIB),
     LIMIT("write-buffer-bytes", write_buffer_bytes, 64 * KIB, GIB, 4 * MIB),
     LIMIT("bulk-buffer-bytes", bulk_buffer_bytes, 0, GIB, 32 * MIB),
@@ -99,11 +62,6 @@ static const struct limit limits[] = {
     LIMIT("copy-lag-ms-max", copy_lag_ms_max, 0, HOUR_MS, 1000),
     LIMIT("archive-bytes-max", archive_bytes_max, 64 * KIB, 1024 * GIB, 256 * MIB),
     LIMIT("drain-ms", drain_ms, 0, HOUR_MS, 5000),
-
-#define STRONG_LIMIT(name, member, low, high, standard)                                            \
-    LIMIT(CONFIG_SECTION "." name, core.strong.member, low, high, standard),
-    STRONG_LIMIT_MAP(STRONG_LIMIT)
-#undef STRONG_LIMIT
 };
 
 static void limit_store(struct config *config, const struct limit *limit, uint64_t value)
@@ -492,6 +450,7 @@ struct config_name config_name_at(unsigned index)
 
 void config_set_limits(struct config *config)
 {
+    config->core = region_config_default();
     config->server = server_limits_default();
     for (unsigned i = 0; i < CONFIG_LIMITS; i++) {
         if (limits[i].standard > 0)

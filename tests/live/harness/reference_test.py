@@ -85,11 +85,12 @@ class Readmes(unittest.TestCase):
     def test_the_lists_have_each_row_of_their_table(self):
         for page, source, row in (("docs/reference/faults.md", "region/op/error.h", r'ERROR\(\w+, \d+, "(\w+)"'),
                                   ("docs/reference/regions.md", "conflict/region_id.h", r'REGION\(\d+, "(.*?)"'),
+                                  ("docs/reference/limits.md", "region/core/limit_map.h", r'LIMIT\("(.*?)"'),
                                   ("docs/reference/limits.md", "region/process/base/config_options.c",
                                    r'LIMIT\("(.*?)"')):
             with self.subTest(page):
                 names = set(re.findall(row, Path(ROOT, source).read_text()))
-                self.assertGreater(len(names), 30)
+                self.assertGreater(len(names), 20)
                 self.assertEqual(names - set(re.findall(r"[\w-]+", Path(ROOT, page).read_text())), set())
 
 

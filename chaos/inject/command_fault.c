@@ -197,9 +197,9 @@ void fault_end_on_part(struct fault *fault, const struct command_fault *wanted)
     list_append(&fault->inject->faults.list, &part->active.link);
     fault->down &= fault->active.regions;
     fault->seen_down &= fault->active.regions;
-    fault->lost_part = true;
+    fault->active.signs = UINT32_MAX; /* what a command has cut short need not show an effect */
     fault_leave_links(fault, part);
-    fault_note_target(fault);
+    evidence_fault_aim(fault->record, fault->arena, &fault->inject->faults, &fault->active);
     fault_log_update(fault);
     fault_end(part);
     fault_set_outage(part, false);

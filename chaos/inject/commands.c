@@ -278,7 +278,7 @@ static enum scenario_verb verb_of_error(const struct api_fault *error)
 static bool is_of(const struct api_fault *error, enum scenario_verb verb, const char *scope)
 {
     struct buf own cleanup(buf_deinit) = {0};
-    api_fault_print_scope(error->table, &error->aim, error->operations, &own);
+    evidence_print_api_scope(error->table, &error->aim, error->operations, &own);
     return verb_of_error(error) == verb && strcmp(buf_text(&own), scope) == 0;
 }
 
@@ -312,7 +312,7 @@ static bool is_healed(const struct scenario_fault *spec, const struct api_fault 
         return false;
     one.at[0] = (struct api_fault){
         .error = spec->verb == VERB_API_ERROR ? faults_find_error(spec->error) : API_THROTTLED,
-        .operations = fault_operations(spec),
+        .operations = scenario_fault_operations(spec),
         .aim = throttle_aim_make(spec->reason, spec->index, spec->key)};
     snprintf(one.at[0].table, sizeof(one.at[0].table), "%s", spec->table ? spec->table : "");
     api_fault_heal(&one, healed);
@@ -334,7 +334,7 @@ void commands_api(struct inject *inject, const struct region_process *region,
     }
     for (const struct api_fault *at = list->at; at < list->at + list->count; at++) {
         struct buf scope cleanup(buf_deinit) = {0};
-        api_fault_print_scope(at->table, &at->aim, at->operations, &scope);
+        evidence_print_api_scope(at->table, &at->aim, at->operations, &scope);
         wanted.verb = verb_of_error(at);
         wanted.scope = buf_text(&scope);
         wanted.setting = sum_errors(list, wanted.verb, wanted.scope);

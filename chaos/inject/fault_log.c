@@ -136,10 +136,10 @@ void fault_log_end(struct fault *fault)
         inject_copy_evidence(fault->inject->config.cluster, logged);
     set_text(evidence, &logged->evidence, effect);
     logged->to_ns = inject_now(fault->inject);
-    if (fault->of_command || fault->seen || !evidence->ongoing)
+    if (fault->of_command || active_fault_had_effect(&fault->active) || !evidence->ongoing)
         return;
     logged->refused = verb->lasting == VERB_ONCE && !(verb->flags & VERB_KILLS);
-    logged->effective = !fault_needs_table(fault);
+    logged->effective = !scenario_fault_needs_table(fault->active.spec);
 }
 
 uint64_t inject_forgotten_ns(const struct inject *inject)

@@ -198,12 +198,12 @@ static void take_clock(struct fault_target *target, const json_t *body)
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
         if ((fault->asked & bit) == 0)
             continue;
-        if (!fault->seen) {
+        if (!active_fault_had_effect(&fault->active)) {
             fault->clock_ms[0] = target->read_offset_ms;
             fault->clock_ms[1] = target->asked_offset_ms;
         }
         fault->asked &= (uint16_t)~bit;
-        fault->seen = true;
+        active_fault_observe(&fault->active, SIGN_CONFIRMED, true);
         fault->times++;
     }
     target->read_offset_ms = target->asked_offset_ms;
@@ -217,7 +217,7 @@ static void take_setting(struct fault_target *target, const json_t *body)
     if (!json_is_integer(ms) || (uint64_t)json_integer_value(ms) != target->asked_ms)
         return;
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
-        fault->seen |= (fault->asked & bit) != 0;
+        active_fault_observe(&fault->active, SIGN_CONFIRMED, (fault->asked & bit) != 0);
         fault->asked &= (uint16_t)~bit;
     }
     target->known[target->topic] = target->asked_version;
@@ -228,7 +228,8 @@ static void take_zones(struct fault_target *target, const json_t *body)
     uint64_t stopped = json_get_whole(body, "stopped");
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);)
         if (fault->verb == &verb_zones && fault->active.regions & bit_of(target))
-            fault->seen |= stopped >> active_fault_part(&fault->active) & 1;
+            active_fault_observe(&fault->active, SIGN_CONFIRMED,
+                                 stopped >> active_fault_part(&fault->active) & 1);
     region_keep_stop_effects(target->region, body, (uint8_t) ~(stopped ^ target->region->stopped));
     target->known[TOPIC_ZONES] = target->asked_version;
 }
@@ -358,7 +359,8 @@ void fault_target_ask(struct fault_target *target, struct fault *fault)
                       zone_name((uint32_t)__builtin_ctz(fault->active.spec->zone))));
     else
         ask(target, TOPIC_TRANSFER, "/tidemark/transfer",
-            json_pack("{s:s, s:s*}", "to", inject_name(target->inject, fault->to), "table", table));
+            json_pack("{s:s, s:s*}", "to", inject_name(target->inject, fault->active.heir), "table",
+                      table));
 }
 
 /* A new process knows nothing of faults; its clock and settings are as it was started. */

@@ -58,14 +58,6 @@ bool fault_next_target(const struct fault *fault, struct fault_target **target)
     return rest != 0;
 }
 
-struct op_set fault_operations(const struct scenario_fault *spec)
-{
-    struct op_set operations = {0};
-    for (uint32_t i = 0; i < spec->operations.count; i++)
-        op_set_add(&operations, op_find(bytes_text(spec->operations.at[i])));
-    return operations;
-}
-
 bool fault_refuse(struct fault *fault, const char *format, ...)
 {
     char text[256];
@@ -93,11 +85,6 @@ void fault_note_state(struct fault *fault, const struct fault_target *target)
     fault_note(fault, "%s is %s", target->region->name, region_state_name(target->region->state));
 }
 
-static const char *keep(struct fault *fault, const struct buf *text)
-{
-    return bytes_copy_text(fault->arena, buf_view(text));
-}
-
 /* ---- The life of a fault ---- */
 
 /* `leader` is the Region that leads most groups now, and stays that one. */
@@ -120,48 +107,6 @@ static bool aim(struct fault *fault)
     return found;
 }
 
-void fault_note_target(struct fault *fault)
-{
-    struct buf target cleanup(buf_deinit) = {0};
-    active_faults_print_target(&fault->inject->faults, &fault->active, &target);
-    fault->record->target = keep(fault, &target);
-    fault->record->regions = fault->active.regions;
-}
-
-static void record_fault(struct fault *fault, struct evidence_fault *record)
-{
-    *record = (struct evidence_fault){.id = fault->active.spec->id,
-                                      .verb = fault->active.spec->verb,
-                                      .from_ns = fault->active.began_ns,
-                                      .evidence = ""};
-    fault->record = record;
-    fault_note_target(fault);
-    if (record->verb == VERB_LINK_DELAY)
-        record->setting = fault->active.spec->delay_ns / NS_PER_MS;
-    if (record->verb == VERB_API_THROTTLE || record->verb == VERB_API_ERROR) {
-        const struct scenario_fault *spec = fault->active.spec;
-        const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
-        struct buf scope cleanup(buf_deinit) = {0};
-        api_fault_print_scope(spec->table == NULL ? "" : spec->table, &aim, fault_operations(spec),
-                              &scope);
-        record->scope = keep(fault, &scope);
-    }
-    if (fault_needs_table(fault)) {
-        struct buf scope cleanup(buf_deinit) = {0};
-        buf_printf(&scope, "table %s", fault->active.spec->table);
-        record->scope = keep(fault, &scope);
-    }
-    if (record->verb == VERB_REQUEST) {
-        struct buf scope cleanup(buf_deinit) = {0};
-        request_print_scope(fault->active.spec, &scope);
-        record->scope = keep(fault, &scope);
-    }
-    if (fault->verb == &verb_zones)
-        record->scope = zone_part_name(active_fault_part(&fault->active));
-    else if (fault->active.spec->zone != 0)
-        record->scope = zone_part_name((uint32_t)__builtin_ctz(fault->active.spec->zone));
-}
-
 static void free_fault(struct fault *fault)
 {
     fault_set_outage(fault, false);
@@ -173,14 +118,6 @@ static void free_fault(struct fault *fault)
     arena_deinit(&fault->own.arena);
     free(fault->command);
     free(fault);
-}
-
-static void refuse(struct fault *fault)
-{
-    fault->record->refused = true;
-    fault->record->to_ns = fault->active.began_ns;
-    fault->record->evidence = keep(fault, &fault->note);
-    free_fault(fault);
 }
 
 static void add_targets(struct inject *inject)
@@ -265,9 +202,11 @@ static void begin(struct inject *inject, const struct scenario_fault *spec,
     active_faults_begin(&inject->faults, &fault->active, inject_now(inject));
     fault_set_outage(fault, good);
     good = good && begin_verb(fault);
-    record_fault(fault, record);
+    fault->record = record;
+    evidence_fault_begin(record, arena, &inject->faults, &fault->active);
     if (!good) {
-        refuse(fault);
+        evidence_fault_refuse(record, arena, buf_view(&fault->note));
+        free_fault(fault);
         return;
     }
     if (command != NULL && !scenario_verb_has(spec->verb, VERB_ENDS_OTHERS))
@@ -295,16 +234,18 @@ void inject_begin_live(struct inject *inject, const struct scenario_fault *spec,
 
 void fault_end_others(struct fault *fault)
 {
-    for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);) {
-        if (!active_fault_ends(&fault->active, &other->active) ||
-            (fault->verb == &verb_heal ? fault_outlasts_healing(other)
-                                       : fault_why_it_stays(other) != NULL))
-            continue;
-        if (fault->active.spec->verb == VERB_UNDO)
-            fault->active.regions = other->active.regions;
-        fault_end(other);
-        fault->times++;
-    }
+    for (int round = 0; round < HEAL_ROUNDS; round++)
+        for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);) {
+            if (!active_fault_ends(&fault->active, &other->active) ||
+                !active_fault_heals_in(&other->active, round) ||
+                (fault->verb == &verb_heal ? fault_outlasts_healing(other)
+                                           : fault_why_it_stays(other) != NULL))
+                continue;
+            if (fault->active.spec->verb == VERB_UNDO)
+                fault->active.regions = other->active.regions;
+            fault_end(other);
+            fault->times++;
+        }
 }
 
 static void finish(struct fault *fault)
@@ -316,9 +257,8 @@ static void finish(struct fault *fault)
     if (fault->verb == &verb_restart || fault->verb == &verb_start ||
         fault->verb == &verb_transfer || fault->verb == &verb_split)
         fault->ended_ns = inject_now(fault->inject);
-    fault->record->to_ns = fault->ended_ns;
-    fault->record->evidence = keep(fault, &fault->note);
-    fault->record->effective = fault->seen || fault->lost_part;
+    evidence_fault_end(fault->record, fault->arena, &fault->active, fault->ended_ns,
+                       buf_view(&fault->note));
     free_fault(fault);
 }
 
@@ -443,9 +383,10 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
     check(!inject->healing);
     add_targets(inject);
     heal_commands(inject);
-    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
-        if (!fault->of_command)
-            fault_end(fault);
+    for (int round = 0; round < HEAL_ROUNDS; round++)
+        for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+            if (!fault->of_command && active_fault_heals_in(&fault->active, round))
+                fault_end(fault);
     stacks_heal(inject->config.cluster->stacks);
     inject->healing = true;
     inject->heal_until_ns = inject_now(inject) + timeout_ns;

@@ -18,6 +18,7 @@
 #include "chaos/inject/inject.h"
 #include "chaos/inject/undo.h"
 #include "chaos/scenario/active_faults.h"
+#include "chaos/verdict/judge/evidence_course.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
 #include "net/client.h"
@@ -57,9 +58,7 @@ struct fault {
     uint64_t ends_ns, next_ns;
     uint64_t ended_ns;    /* it was undone; told when the evidence is whole */
     uint64_t patience_ns; /* so long it may take to settle after its end */
-    bool seen;            /* it has taken effect */
     bool is_outage;       /* it counts in region_service.faults of its Regions */
-    bool lost_part;       /* to a command, so it need not show an effect any more */
     bool phase;           /* of a restart: all its Regions are dead */
     uint64_t times;       /* that it came */
     struct traffic before;
@@ -75,7 +74,6 @@ struct fault {
     int64_t clock_ms[2]; /* the clock's offset, as it was read back before it and with it */
     uint16_t down;       /* bits: Regions that it has ended */
     uint16_t seen_down;  /* and that were seen dead */
-    uint8_t to;          /* leader.transfer */
     uint16_t answered;   /* bits: Regions that have split or handed over, or whose server is back */
     uint32_t ticket;     /* of its orders to the managers of PostgreSQL servers */
     uint64_t starts[ACTIVE_REGIONS_MAX]; /* the processes that ran when it struck their servers */
@@ -92,7 +90,7 @@ struct verb {
     void (*step)(struct fault *fault, uint64_t now_ns);
     void (*end)(struct fault *fault);
     bool (*settled)(struct fault *fault);  /* may be NULL */
-    void (*evidence)(struct fault *fault); /* to note and seen */
+    void (*evidence)(struct fault *fault); /* fills `note`, and observes the last signs */
 };
 
 /* The subjects of requests to a Region. The first TOPIC_COUNT are state that a new process lacks,
@@ -187,8 +185,6 @@ struct fault *fault_new(struct inject *inject, const struct verb *verb);
 struct fault *inject_find(const struct inject *inject, const char *id);
 /* Ends it now, if it lasts. */
 void fault_end(struct fault *fault);
-/* Writes its present Regions and links into its record. */
-void fault_note_target(struct fault *fault);
 bool fault_refuse(struct fault *fault, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 /* "ms", "s", for evidence. */
@@ -201,8 +197,6 @@ bool fault_next_target(const struct fault *fault, struct fault_target **target);
 /* inject_list.c. Why nothing but a change of the cluster can end it; NULL: anything can. */
 const char *fault_why_it_stays(const struct fault *fault);
 bool fault_outlasts_healing(const struct fault *fault);
-/* Whether it acts on one table alone, and has no effect without it. */
-bool fault_needs_table(const struct fault *fault);
 
 /* outage.c: true before the fault takes effect, false once it has none any more. */
 void fault_set_outage(struct fault *fault, bool holds);
@@ -233,7 +227,7 @@ void fault_target_note_loss(struct fault_target *target, enum evidence_loss_why 
 void fault_target_damage(struct fault_target *target);
 /* Its process serves, maybe a new one: notes what it has lost. */
 void fault_target_serves(struct fault_target *target);
-/* Asks it to hand its groups over to fault->to, or to split the stream of the fault's table. The
+/* Asks it to hand its groups over to the heir, or to split the stream of the fault's table. The
  * fault's hits count groups or shards. `answered`: it leads no more, or it has split. */
 void fault_target_ask(struct fault_target *target, struct fault *fault);
 
@@ -307,11 +301,6 @@ extern const struct verb verb_disk, verb_bitflip, verb_truncate; /* verbs_disk.c
 extern const struct verb verb_store_strike;                      /* verbs_store.c */
 extern const struct verb verb_request;                           /* verbs_request.c */
 extern const struct verb verb_clock_reset, verb_undo, verb_heal; /* verbs_end.c */
-
-/* Appends the kind and the calls of a fault of the verb `request`. */
-void request_print_scope(const struct scenario_fault *spec, struct buf *to);
-/* Those that the fault names; empty: all. */
-struct op_set fault_operations(const struct scenario_fault *spec);
 
 /* Whether all Regions of the fault know what the faults want of them. */
 bool fault_targets_settled(struct fault *fault);

@@ -22,12 +22,6 @@ bool fault_outlasts_healing(const struct fault *fault)
            (fault->of_command && fault->active.lasts && fault->active.spec->verb == VERB_ROUTE_OFF);
 }
 
-bool fault_needs_table(const struct fault *fault)
-{
-    return fault->verb == &verb_pause_table ||
-           (scenario_verb_info(fault->active.spec->verb)->required & PARAM_BIT(TABLE)) != 0;
-}
-
 /* `link delay` only changes the link's shape, which a program may leave as it likes. */
 static bool is_awaited(const struct fault *fault)
 {

@@ -9,7 +9,7 @@ static const uint64_t STALLED_DISK_NS = 1000 * NS_PER_MS;
 
 static bool stops_api(const struct scenario_fault *spec)
 {
-    const struct op_set operations = fault_operations(spec);
+    const struct op_set operations = scenario_fault_operations(spec);
     const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
     return spec->table == NULL && throttle_aim_stops_writes(&aim) &&
            outages_stops_writes(spec->share, &operations);

@@ -19,12 +19,10 @@ static bool heal_begin(struct fault *fault)
     return true;
 }
 
-/* Whoever undoes what does not hold has not tried what he means to try. But to heal what is whole
- * is what a scenario does to be sure. */
 static void ended_evidence(struct fault *fault)
 {
-    fault->seen = fault->times > 0 || fault->verb == &verb_heal;
-    if (fault->seen)
+    active_fault_observe(&fault->active, SIGN_ENDED, fault->times > 0);
+    if (active_fault_had_effect(&fault->active))
         fault_note(fault, "%llu fault%s ended", (unsigned long long)fault->times,
                    plural(fault->times));
     else

@@ -51,9 +51,11 @@ static void evidence(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         struct aws_region *region = aws_region_of(target->region);
-        fault->seen |= region != NULL && view_saw_paused(region, fault->active.spec->table);
+        active_fault_observe(&fault->active, SIGN_HIT,
+                             region != NULL && view_saw_paused(region, fault->active.spec->table));
     }
-    fault_note(fault, "%s Region has said that it paused its replica", fault->seen ? "a" : "no");
+    fault_note(fault, "%s Region has said that it paused its replica",
+               active_fault_had_effect(&fault->active) ? "a" : "no");
 }
 
 const struct verb verb_pause_table = {

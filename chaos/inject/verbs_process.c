@@ -84,7 +84,7 @@ static void wipe(struct fault *fault, struct fault_target *target)
         fault_note(fault, "%s could not be emptied: %s", target->directory, strerror(errno));
     else
         fault_note(fault, "%d files of %s removed", removed, target->region->name);
-    fault->seen = removed > 0;
+    active_fault_observe(&fault->active, SIGN_HIT, removed > 0);
     region_notify(target->region, NOTICE_WIPED);
     if (removed > 0)
         fault_target_note_loss(target, EVIDENCE_LOSS_WIPED, true);
@@ -98,7 +98,7 @@ static void meet_death(struct fault *fault, struct fault_target *target)
         !fault_target_dead(target))
         return;
     fault->seen_down |= bit_of(target);
-    fault->seen = true;
+    active_fault_observe(&fault->active, SIGN_STOPPED, true);
     if (fault->times == 0) /* of a loop, the first round is told */
         fault_note(fault, "the process of %s has ended", target->region->name);
     if (fault->active.spec->lose_unsynced && target->disk != NULL)
@@ -196,17 +196,18 @@ static void restart_end(struct fault *fault)
 
 static void restart_evidence(struct fault *fault)
 {
+    bool all_back = true;
     kill_evidence(fault);
-    if (fault->times == 0) { /* given up: nobody is kept dead by it */
+    if (fault->times == 0) /* given up: nobody is kept dead by it */
         release_all(fault);
-        fault->seen = false;
-    }
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         if ((fault->down & bit_of(target)) == 0)
             continue;
-        fault->seen = fault->seen && (fault_target_running(target) || fault_target_held(target));
+        all_back &= fault_target_running(target) || fault_target_held(target);
         fault_note_state(fault, target);
     }
+    active_fault_observe(&fault->active, SIGN_RESTARTED, fault->times > 0);
+    active_fault_observe(&fault->active, SIGN_RUNNING, all_back);
 }
 
 const struct verb verb_restart = {.begin = kill_begin,
@@ -264,7 +265,7 @@ static void loop_end(struct fault *fault)
 static void loop_evidence(struct fault *fault)
 {
     kill_evidence(fault);
-    fault->seen = fault->times > 0;
+    active_fault_observe(&fault->active, SIGN_RESTARTED, fault->times > 0);
     fault_note(fault, "started again %" PRIu64 " time%s", fault->times, plural(fault->times));
 }
 
@@ -292,11 +293,12 @@ static bool start_begin(struct fault *fault)
 
 static void start_evidence(struct fault *fault)
 {
-    fault->seen = true;
+    bool all_run = true;
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
-        fault->seen = fault->seen && fault_target_running(target);
+        all_run &= fault_target_running(target);
         fault_note_state(fault, target);
     }
+    active_fault_observe(&fault->active, SIGN_RUNNING, all_run);
 }
 
 const struct verb verb_start = {
@@ -327,7 +329,7 @@ static bool pause_all(struct fault *fault)
             undo_add_process(fault->inject->undo, process_pid(target->region->process));
         active_faults_hold(&fault->inject->faults, &fault->active, target->index);
         if (target->region->state == REGION_PAUSED || region_pause(target->region, &error))
-            fault->seen = fault->seen || is_stopped(target);
+            active_fault_observe(&fault->active, SIGN_STOPPED, is_stopped(target));
         else
             active_fault_release(&fault->active, target->index);
     }
@@ -368,7 +370,8 @@ static void pause_evidence(struct fault *fault)
     if (fault->active.spec->verb == VERB_PROCESS_HICCUP)
         buf_printf(&fault->note, "stopped %" PRIu64 " time%s; ", fault->times,
                    plural(fault->times));
-    buf_printf(&fault->note, "the process was %sseen frozen", fault->seen ? "" : "not ");
+    buf_printf(&fault->note, "the process was %sseen frozen",
+               active_fault_had_effect(&fault->active) ? "" : "not ");
 }
 
 const struct verb verb_pause = {
@@ -387,11 +390,12 @@ static bool resume_begin(struct fault *fault)
 
 static void resume_evidence(struct fault *fault)
 {
-    fault->seen = true;
+    bool all_run = true;
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
-        fault->seen = fault->seen && target->region->state != REGION_PAUSED;
+        all_run &= target->region->state != REGION_PAUSED;
         fault_note_state(fault, target);
     }
+    active_fault_observe(&fault->active, SIGN_RUNNING, all_run);
 }
 
 const struct verb verb_resume = {.begin = resume_begin, .evidence = resume_evidence};

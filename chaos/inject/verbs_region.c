@@ -149,11 +149,11 @@ static void rule_evidence(struct fault *fault)
                : (fault->active.spec->given & THROTTLE_AIM) != 0 ? "throttled"
                : of_api                                          ? "answered with the error"
                                                                  : "kept back");
-    fault->seen = hits > 0;
+    active_fault_observe(&fault->active, SIGN_HIT, hits > 0);
     if (verb != VERB_LINK_CORRUPT)
         return;
     fault_note(fault, "%" PRIu64 " stream%s closed by it", closed, plural(closed));
-    fault->seen = closed > 0; /* a receiver that noticed nothing was not tried, or failed */
+    active_fault_observe(&fault->active, SIGN_DETECTED, closed > 0);
 }
 
 const struct verb verb_rule = {
@@ -170,7 +170,7 @@ static void clock_changed(struct fault *fault)
 static void clock_evidence(struct fault *fault)
 {
     const struct scenario_fault *spec = fault->active.spec;
-    if (!fault->seen)
+    if (!active_fault_had_effect(&fault->active))
         fault_note(fault, "no Region has said that its clock was moved");
     else if (spec->verb == VERB_CLOCK_RATE)
         fault_note(fault, "rate read back: %" PRId64 " ppm", spec->ppm);
@@ -189,14 +189,12 @@ const struct verb verb_clock = {
 
 /* ---- Requests that are sent until each Region that runs has answered ---- */
 
-enum { ASKING_MS_MAX = 10000, ASK_AGAIN_MS = 200 };
-
 static void ask_step(struct fault *fault, uint64_t now_ns)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
         if ((fault->answered & bit_of(target)) == 0)
             fault_target_ask(target, fault);
-    fault->next_ns = now_ns + ASK_AGAIN_MS * NS_PER_MS;
+    fault->next_ns = now_ns + ORDER_AGAIN_MS * NS_PER_MS;
 }
 
 static bool all_answered(struct fault *fault)
@@ -217,28 +215,15 @@ static uint64_t hits_now(const struct fault *fault)
 
 /* ---- leader.transfer: asked for until those that led groups lead none of them any more ---- */
 
-/* From the leader of most to the next Region; or, if one is named, from all others to that one. */
 static bool transfer_begin(struct fault *fault)
 {
     struct inject *inject = fault->inject;
-    const struct scenario_cluster *cluster = inject->faults.cluster;
-    uint8_t count = cluster->region_count, leader = (uint8_t)__builtin_ctz(fault->active.regions);
-    fault->to = fault->active.spec->to;
-    if (fault->to == SCENARIO_REGION_NONE) { /* the next with data that runs */
-        for (uint8_t i = 1; i < count && fault->to == SCENARIO_REGION_NONE; i++) {
-            uint8_t next = (uint8_t)((leader + i) % count);
-            if (scenario_has_data(cluster, next) &&
-                fault_target_running(fault_target(inject, next)))
-                fault->to = next;
-        }
-    } else {
-        fault->active.regions = (uint8_t)(scenario_data_index_set(cluster) & ~(1u << fault->to));
-    }
-    if (fault->to >= count || !scenario_has_data(cluster, fault->to))
-        return fault_refuse(fault, "no Region with data is there to lead");
-    fault->patience_ns = ASKING_MS_MAX * NS_PER_MS;
+    uint32_t running_set = 0;
+    for (uint8_t i = 0; i < inject->target_count; i++)
+        running_set |= (uint32_t)fault_target_running(fault_target(inject, i)) << i;
+    fault->patience_ns = ORDER_MS_MAX * NS_PER_MS;
     fault->next_ns = fault->active.began_ns;
-    return true;
+    return active_faults_aim_transfer(&inject->faults, &fault->active, running_set, &fault->note);
 }
 
 static void transfer_evidence(struct fault *fault)
@@ -246,9 +231,10 @@ static void transfer_evidence(struct fault *fault)
     uint64_t groups = hits_now(fault);
     bool all = all_answered(fault);
     fault_note(fault, "%" PRIu64 " group%s to be led by %s, %s", groups,
-               groups == 1 ? " was" : "s were", inject_name(fault->inject, fault->to),
+               groups == 1 ? " was" : "s were", inject_name(fault->inject, fault->active.heir),
                all ? "and none is led by whom it was any more" : "and some have stayed");
-    fault->seen = all && groups > 0;
+    active_fault_observe(&fault->active, SIGN_HIT, groups > 0);
+    active_fault_observe(&fault->active, SIGN_CONFIRMED, all);
 }
 
 const struct verb verb_transfer = {.begin = transfer_begin,
@@ -286,7 +272,7 @@ static void setting_changed(struct fault *fault)
 
 static void setting_evidence(struct fault *fault)
 {
-    if (fault->seen)
+    if (active_fault_had_effect(&fault->active))
         fault_note(fault, "%s read back: %" PRIu64 " ms", setting_info(setting_of(fault))->subject,
                    fault->active.spec->delay_ns / NS_PER_MS);
     else
@@ -306,7 +292,7 @@ static void zones_changed(struct fault *fault)
 
 static void zones_evidence(struct fault *fault)
 {
-    if (fault->seen)
+    if (active_fault_had_effect(&fault->active))
         cluster_print_stop_effects(fault->inject->config.cluster, fault->active.regions,
                                    active_fault_part(&fault->active), &fault->note);
     else
@@ -323,7 +309,7 @@ static bool split_begin(struct fault *fault)
     if (all_answered(fault))
         return fault_refuse(fault, "no Region that could split the %s is running",
                             fault->active.spec->verb == VERB_RANGE_SPLIT ? "ranges" : "stream");
-    fault->patience_ns = ASKING_MS_MAX * NS_PER_MS;
+    fault->patience_ns = ORDER_MS_MAX * NS_PER_MS;
     fault->next_ns = fault->active.began_ns;
     return true;
 }
@@ -337,7 +323,7 @@ static void split_evidence(struct fault *fault)
                    ranges ? "%" PRIu64 " range%s split"
                           : "%" PRIu64 " shard%s closed, each with a child",
                    count, plural(count));
-    fault->seen = count > 0;
+    active_fault_observe(&fault->active, SIGN_HIT, count > 0);
 }
 
 const struct verb verb_split = {
@@ -353,8 +339,8 @@ static bool wipe_begin(struct fault *fault)
 
 static void wipe_evidence(struct fault *fault)
 {
-    fault->seen = hits_now(fault) > 0;
-    if (fault->seen)
+    active_fault_observe(&fault->active, SIGN_CONFIRMED, hits_now(fault) > 0);
+    if (active_fault_had_effect(&fault->active))
         fault_note(fault, "the copy in zone %s was given up, to be erased and rebuilt",
                    zone_name((uint32_t)__builtin_ctz(fault->active.spec->zone)));
     else if (fault->note.len == 0)

@@ -5,22 +5,6 @@
 
 #include "chaos/inject/inject_internal.h"
 
-void request_print_scope(const struct scenario_fault *spec, struct buf *to)
-{
-    buf_append_text(to, request_fault_info(spec->kind)->name);
-    if (spec->every)
-        buf_append_text(to, " at every call");
-    else
-        buf_printf(to, " at call no. %" PRIu64, spec->nth);
-    for (uint32_t i = 0; i < spec->operations.count; i++)
-        buf_printf(to, "%s%s", i == 0 ? " of " : " or ", spec->operations.at[i]);
-    if (spec->table != NULL)
-        buf_printf(to, " on %s", spec->table);
-    if (spec->unreplicated > 0)
-        buf_printf(to, ", with %" PRIu64 " write%s unreplicated", spec->unreplicated,
-                   plural(spec->unreplicated));
-}
-
 uint64_t inject_struck_calls(const struct inject *inject, const char *id)
 {
     for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
@@ -45,7 +29,7 @@ static bool request_begin(struct fault *fault)
     fault->door_rule = (struct door_rule){
         .kind = spec->kind,
         .regions = spec->region == SCENARIO_REGION_ALL ? UINT64_MAX : fault->active.regions,
-        .operations = fault_operations(spec),
+        .operations = scenario_fault_operations(spec),
         .table = spec->table,
         .nth = spec->every ? 0 : (uint32_t)spec->nth,
         .unreplicated = (uint32_t)spec->unreplicated,
@@ -67,8 +51,8 @@ static void request_end(struct fault *fault)
 static void request_evidence(struct fault *fault)
 {
     const struct door_rule *rule = &fault->door_rule;
-    fault->seen = rule->hits > 0;
-    if (fault->seen)
+    active_fault_observe(&fault->active, SIGN_HIT, rule->hits > 0);
+    if (active_fault_had_effect(&fault->active))
         fault_note(fault, "%" PRIu64 " call%s struck", rule->hits, plural(rule->hits));
     else
         fault_note(fault, "no call struck: %" PRIu64 " came that it fits (%s)", rule->counted,

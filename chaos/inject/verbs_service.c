@@ -32,7 +32,7 @@ static void end(struct fault *fault)
 
 static void evidence(struct fault *fault)
 {
-    fault->seen = fault->times > 0;
+    active_fault_observe(&fault->active, SIGN_HIT, fault->times > 0);
     fault_note(fault, "it held in %u Region%s", (unsigned)fault->times, plural(fault->times));
 }
 
@@ -47,9 +47,10 @@ static bool route_on(struct fault *fault)
 
 static void route_on_evidence(struct fault *fault)
 {
-    fault->seen = fault->times > 0;
-    fault_note(fault,
-               fault->seen ? "the routing control is on" : "the routing control was on already");
+    active_fault_observe(&fault->active, SIGN_ENDED, fault->times > 0);
+    fault_note(fault, active_fault_had_effect(&fault->active)
+                          ? "the routing control is on"
+                          : "the routing control was on already");
 }
 
 const struct verb verb_stack = {.begin = begin, .end = end, .evidence = evidence};

@@ -50,19 +50,19 @@ static uint64_t homes_written(const struct run *run, json_t *response, uint64_t 
     return homes;
 }
 
-enum home_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_ns)
+enum engine_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_ns)
 {
     uint64_t written = 0;
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         written |= homes_written(run, run->homes.response[i], since_ns);
     if ((homes & ~written) == 0)
-        return HOME_WAIT_OVER;
+        return WAIT_MET;
     if (!home_counts_answered(run))
-        return HOME_WAIT_ON;
+        return WAIT_PENDING;
     if (run->homes_after_exit)
-        return HOME_WAIT_IN_VAIN;
+        return WAIT_IN_VAIN;
     ask(run, false);
-    return HOME_WAIT_ON;
+    return WAIT_PENDING;
 }
 
 /* By `tidemark strays --reset` or `tidemark home --off`, while the run went on. */

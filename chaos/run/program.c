@@ -22,7 +22,6 @@ bool program_keep_journal(struct run *run, struct buf *error)
     if (!run_has_program(run))
         return true;
     const struct scenario_texts *tables = &run->scenario->workload.tables;
-    run->guard.traffic = run->cluster.traffic;
     bool detailed = run->scenario->stop_if.count > 0;
     for (uint32_t i = 0; i < run->scenario->phase_count; i++)
         detailed |= run->scenario->phases[i].until.writes != 0; /* only the judged tables count */
@@ -40,7 +39,7 @@ bool program_keep_journal(struct run *run, struct buf *error)
 static void tell_silence(struct run *run)
 {
     uint64_t now_ns = run->loop.mono_ns;
-    if (run->program_ns == 0 && !run->scenario->phases[run->timeline.phase].idle)
+    if (run->program_ns == 0 && !engine_phase(&run->engine)->idle)
         run->program_ns = now_ns;
     if (run->silence_told || run->program_ns == 0 || door_recorded(run->door) > 0 ||
         now_ns - run->program_ns < SILENCE_S * RUN_SECOND_NS)
@@ -66,9 +65,9 @@ static uint32_t faults_to_come(const struct run *run)
 {
     const struct scenario *scenario = run->scenario;
     uint32_t count = 0;
-    for (uint32_t i = run->timeline.phase; i < scenario->phase_count; i++)
+    for (uint32_t i = 0; i < scenario->phase_count; i++)
         count += scenario->phases[i].fault_count;
-    return count - run->timeline.fault;
+    return count - run->engine.faults_begun;
 }
 
 void program_tick(struct run *run)
@@ -78,7 +77,7 @@ void program_tick(struct run *run)
         tell_silence(run);
     if (!run_has_program(run) || run->program_told || !workload_exited(run->workload, &code))
         return;
-    run->program_told = run->guard.program_ended = true;
+    run->program_told = true;
     if (workload_never_began(run->workload) && !code_is_expected(run, true, code)) {
         run_fail(run, "the workload's program could not be started (exit code %d); %s says why",
                  code, run->program_log);

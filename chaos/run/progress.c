@@ -65,10 +65,18 @@ static void draw_region(struct run *run, uint32_t region_index)
     terminal_write_sequence("\x1b[K\n");
 }
 
+static uint64_t planned_length_ns(const struct scenario *scenario)
+{
+    uint64_t length = 0;
+    for (uint32_t i = 0; i < scenario->phase_count; i++)
+        length += scenario->phases[i].for_ns;
+    return length;
+}
+
 static void draw(struct run *run)
 {
     struct progress *progress = &run->progress;
-    uint64_t length = timeline_length_ns(run->scenario);
+    uint64_t length = planned_length_ns(run->scenario);
     uint64_t into = run->loop.mono_ns - run->evidence.began_ns;
     uint32_t filled = length == 0 || into > length ? BAR_LEN : (uint32_t)(into * BAR_LEN / length);
     progress_clear(run);

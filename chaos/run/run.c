@@ -36,13 +36,9 @@ void run_fail(struct run *run, const char *format, ...)
     va_start(arguments, format);
     char *text cleanup(text_release) = text_new_list(format, arguments);
     va_end(arguments);
-    if (run->evidence.harness == NULL) {
-        run->evidence.harness = evidence_text(&run->evidence, "%s", text);
-        evidence_event(&run->evidence, run->loop.mono_ns, SCENARIO_REGION_NONE, "stop", "%s", text);
-    }
-    run->cut_short = true;
+    evidence_fail(&run->evidence, run->loop.mono_ns, text);
     if (run->stage == STAGE_PHASES)
-        stage_drain(run);
+        timeline_wake(run);
     else if (run->stage != STAGE_DRAIN && run->stage != STAGE_END)
         stage_enter(run, STAGE_END);
 }
@@ -66,7 +62,7 @@ static void on_signal(void *context, int number)
 {
     struct run *run = context;
     run->spoilt = true;
-    if (run->cut_short && run->evidence.harness != NULL) { /* the second: at once */
+    if (run->evidence.harness != NULL) { /* the second: at once */
         if (run->stage != STAGE_END)
             stage_enter(run, STAGE_END);
         recount_stop(run->recount);
@@ -298,7 +294,7 @@ static void close_all(struct run *run)
     if (run->workload != NULL)
         workload_free(run->workload);
     step_deinit(&run->step);
-    timeline_deinit(run);
+    uv_close((uv_handle_t *)&run->deadline, NULL);
     signals_close(&run->signals);
     uv_close((uv_handle_t *)&run->tick, NULL);
     if (run->control != NULL)
@@ -385,8 +381,8 @@ static void live(struct run *run)
     loop_init(&run->loop);
     signals_init(&run->signals, &run->loop, on_signal, run);
     check(uv_timer_init(&run->loop.uv, &run->tick) == 0);
-    run->tick.data = run;
-    timeline_init(run);
+    check(uv_timer_init(&run->loop.uv, &run->deadline) == 0);
+    run->tick.data = run->deadline.data = run;
     if (!begin(run, &error)) {
         run->evidence.harness = evidence_text(&run->evidence, "%s", buf_text(&error));
         run->stage = STAGE_END;

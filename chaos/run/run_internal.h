@@ -2,8 +2,8 @@
 #ifndef RUN_RUN_INTERNAL_H
 #define RUN_RUN_INTERNAL_H
 
-/* run.c is a run's beginning and end, stages.c what comes between, timeline.c the phases, stop_if.c
- * what can stop them, load.c how much was asked of the clients, program.c the workload that is a
+/* run.c is a run's beginning and end, stages.c what comes between, timeline.c the link to the
+ * scenario's engine, load.c how much was asked of the clients, program.c the workload that is a
  * program, progress.c what people see of it meanwhile. */
 
 #include <stdbool.h>
@@ -25,15 +25,17 @@
 #include "chaos/inject/inject.h"
 #include "chaos/run/output.h"
 #include "chaos/run/run.h"
+#include "chaos/verdict/judge/evidence_course.h"
 #include "chaos/workload/workload.h"
 
 #define RUN_SECOND_NS UINT64_C(1000000000)
 #define RUN_MS_NS UINT64_C(1000000)
-enum { RUN_TICK_MS = 100 };
+enum { RUN_TICK_MS = ENGINE_TICK_NS / RUN_MS_NS };
 
 enum run_stage {
     STAGE_START,
     STAGE_PREPARE,
+    STAGE_READY,
     STAGE_PHASES,
     STAGE_DRAIN,
     STAGE_HEAL,
@@ -48,30 +50,13 @@ enum run_stage {
     STAGE_END
 };
 
-/* Where the phases are. */
-struct timeline {
-    uint32_t phase;     /* which */
-    uint32_t fault;     /* the next one to begin */
-    uint64_t from_ns;   /* when the phase began */
-    uint64_t writes;    /* that had been acknowledged by then */
-    uint64_t paused_ns; /* when its load was stopped for what it waits for; 0: it was not */
-    bool healing;       /* inject is at it */
-    uv_timer_t timer;   /* the next fault */
-};
-
-/* The command of the current phase. A phase without one begins as STEP_DONE. */
-enum step_state { STEP_DONE, STEP_DUE, STEP_RUNNING, STEP_FAILED, STEP_STOPPED };
+/* The command of the current phase. */
+enum step_state { STEP_DONE, STEP_RUNNING, STEP_FAILED, STEP_STOPPED };
 struct step {
     enum step_state state;
     uint64_t since_ns; /* when it entered that state */
     bool alive;        /* its supervisor has not been reaped */
     struct program_supervisor supervisor;
-};
-
-struct guard {
-    const struct traffic *traffic; /* of a program; NULL for a built-in workload */
-    bool program_ended;
-    uint64_t since_ns[SCENARIO_EXPECTS_MAX]; /* that the limit of stop_if is broken; 0: it is not */
 };
 
 /* What was asked of the clients, and what they did of it. */
@@ -134,7 +119,6 @@ struct run {
     struct table_load *table_load;
     struct cluster_wait service_wait;
     uint32_t mapping_steps; /* each Region gets a stream, and then each gets its triggers */
-    uint64_t settled_ns;    /* since when the run waits only for its triggers; 0: it does not */
     struct inject *inject;
     struct fault_api *fault_api; /* owns `inject` */
     uint64_t ticked_ns;
@@ -146,15 +130,14 @@ struct run {
     bool homes_after_exit; /* the program had ended when they were asked */
     uint64_t homes_set_ms; /* a stamp (outages.h): the scenario's rules were set by then */
     struct signals signals;
-    uv_timer_t tick;
+    uv_timer_t tick, deadline;
     enum run_stage stage;
     uint64_t stage_ns; /* when it began */
-    bool cut_short;    /* only heal and write: the user wants an end */
     bool spoilt;       /* by a signal or a full disk */
     bool entered;      /* what the stage begins by a tick has begun */
-    struct timeline timeline;
+    struct engine engine;
+    bool stepping; /* its actions are being carried out */
     struct step step;
-    struct guard guard;
     struct load load;
     struct progress progress;
     char *program_log;   /* where an exec workload's output goes; NULL: there is none */
@@ -203,18 +186,12 @@ void service_prepare(struct run *run);
 /* stages.c */
 void stage_enter(struct run *run, enum run_stage stage);
 void stage_tick(struct run *run);
-/* Begins what comes after the phases, unless it has begun. */
-void stage_drain(struct run *run);
 
 /* timeline.c */
-void timeline_init(struct run *run);
 void timeline_begin(struct run *run);
 void timeline_tick(struct run *run);
-void timeline_end(struct run *run); /* no more faults; the phase ends now */
-void timeline_deinit(struct run *run);
-/* Undoes all, and notes when. */
-void timeline_heal(struct run *run, void (*done)(void *context, bool good, const char *error));
-uint64_t timeline_length_ns(const struct scenario *scenario);
+/* Steps the engine between two ticks, because a fault is due or the run has failed. */
+void timeline_wake(struct run *run);
 
 /* step.c */
 /* Removes the logs that an earlier run left for these steps, as this run may not reach them. */
@@ -233,11 +210,6 @@ void step_print_failure(const struct run *run);
 enum { AGE_S = 3 * 3600 }; /* clocks are moved by less */
 void tombstone_expiry_begin(struct run *run);
 void tombstone_expiry_tick(struct run *run);
-
-/* stop_if.c */
-/* What stop_if says is broken for as long as it asks; NULL: nothing. */
-const struct scenario_expect *stop_if_tick(struct guard *guard, const struct evidence *evidence,
-                                           uint64_t now_ns);
 
 /* load.c */
 /* What has come by `now`; calm: no fault holds. */
@@ -265,9 +237,8 @@ void listing_tick(struct run *run);
 void listing_end(struct run *run);
 
 /* home_counts.c */
-enum home_wait { HOME_WAIT_ON, HOME_WAIT_OVER, HOME_WAIT_IN_VAIN };
 /* To be called at each tick while a phase waits for writes of items of these homes (bits). */
-enum home_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_ns);
+enum engine_wait home_counts_wait(struct run *run, uint8_t homes, uint64_t since_ns);
 /* Asks all running Regions for their counts and strays. */
 void home_counts_ask(struct run *run);
 bool home_counts_answered(const struct run *run);

@@ -101,7 +101,7 @@ static void on_started(struct cluster_wait *wait, bool reached)
 {
     struct run *run = container_of(wait, struct run, service_wait);
     if (run->stage == STAGE_PREPARE && reached)
-        stage_enter(run, STAGE_PHASES);
+        stage_enter(run, STAGE_READY);
     else if (run->stage == STAGE_PREPARE)
         run_fail(run, "%s", stacks_failure(run->cluster.stacks));
 }

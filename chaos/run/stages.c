@@ -1,23 +1,17 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What comes between a cluster's start and its end, one stage after the other. A stage that asks
- * others for something goes on when they call back; one that waits looks ten times a second. When
- * the user wants an end, the stages that only look at what there is are left out. */
+ * others for something goes on when they call back; one that waits looks ten times a second. From
+ * STAGE_READY to STAGE_SETTLE, the scenario's engine decides when the next stage begins
+ * (timeline.c). */
 
 #include <string.h>
 
 #include "chaos/aws/host.h"
-#include "chaos/aws/lambda/lambda.h"
-#include "chaos/cluster/status/status.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "conflict/base/check.h"
 
 #define PREPARE_NS (60 * RUN_SECOND_NS)
-#define SETTLE_NS (60 * RUN_SECOND_NS)
-#define SETTLE_MAX_NS (1800 * RUN_SECOND_NS) /* somebody may go on writing from outside */
-#define GROWING_NS (10 * RUN_SECOND_NS)
-#define GONE_NS (3 * RUN_SECOND_NS) /* a Region that has no table so long will get none */
-#define TRIGGERS_NS (20 * RUN_SECOND_NS)
 #define LOOK_NS (30 * RUN_SECOND_NS)
 #define SCAN_NS (60 * RUN_SECOND_NS)
 
@@ -57,17 +51,6 @@ static void on_drained(void *context, bool good, const char *error)
     stacks_stop(run->cluster.stacks); /* it must not write while the Regions are compared */
     if (run->stage == STAGE_DRAIN)
         stage_enter(run, STAGE_HEAL);
-}
-
-static void on_healed(void *context, bool good, const char *error)
-{
-    struct run *run = context;
-    if (run->stage != STAGE_HEAL)
-        return;
-    if (!good)
-        run_fail(run, "not all could be healed: %s", error == NULL ? "no reason given" : error);
-    else
-        stage_enter(run, run->cut_short ? STAGE_END : STAGE_SETTLE);
 }
 
 static void on_looked(void *context, bool good, const char *error)
@@ -146,49 +129,13 @@ static void on_recounted(void *context, uint64_t count, const char *error)
         end_recount(run);
 }
 
-/* ---- What the faults have done for good ---- */
-
-static bool is_noted_down(const struct evidence *evidence, uint8_t region)
-{
-    for (uint32_t i = 0; i < evidence->disk_loss_count; i++)
-        if (evidence->disk_losses[i].region == region &&
-            evidence->disk_losses[i].why == EVIDENCE_LOSS_DOWN)
-            return true;
-    return false;
-}
-
-/* What disks have lost was noted as it happened; what does not come back is lost, too. */
 static void note_down(struct run *run)
 {
-    struct evidence *evidence = &run->evidence;
-    uint64_t all = (UINT64_C(1) << run->cluster.region_count) - 1, now_ns = run->loop.mono_ns;
-    evidence->down_regions = all & ~running(run, false);
-    for (uint8_t i = 0; i < run->cluster.region_count; i++)
-        if (evidence->down_regions >> i & 1 && !is_noted_down(evidence, i))
-            evidence_lost(evidence, evidence_death_ns(evidence, i, now_ns), i, EVIDENCE_LOSS_DOWN,
-                          false);
+    uint64_t all = (UINT64_C(1) << run->cluster.region_count) - 1;
+    evidence_note_down(&run->evidence, run->loop.mono_ns, all & ~running(run, false));
 }
 
 /* ---- Entering ---- */
-
-static void begin_phases(struct run *run)
-{
-    struct evidence *evidence = &run->evidence;
-    evidence->began_ns = run->loop.mono_ns;
-    evidence->began_wall_ms = run->loop.wall_ms;
-    evidence->sample_count = evidence->event_count = 0;
-    progress_begin(run);
-    timeline_begin(run);
-}
-
-static void begin_healing(struct run *run)
-{
-    uint64_t all = (UINT64_C(1) << run->cluster.region_count) - 1;
-    if (inject_active(run->inject) > 0 || running(run, false) != all)
-        timeline_heal(run, on_healed);
-    else
-        stage_enter(run, run->cut_short ? STAGE_END : STAGE_SETTLE);
-}
 
 /* The Regions that there is something to read in. */
 static uint64_t readable(const struct run *run)
@@ -215,7 +162,7 @@ static void end(struct run *run)
     program_end(run);
     run->evidence.ended_ns = run->loop.mono_ns;
     if (run->watch != NULL)
-        watch_add_open_gaps(run->watch, &run->evidence);
+        groups_note_open_gaps(watch_groups(run->watch), &run->evidence);
     load_conclude(&run->load, &run->evidence);
     note_down(run);
     run_end_faults(run);
@@ -285,14 +232,18 @@ void stage_enter(struct run *run, enum run_stage stage)
         progress_stage(run, "making the tables");
         workload_prepare(run->workload, PREPARE_NS, on_prepared, run);
         return;
+    case STAGE_READY:
+        timeline_begin(run);
+        return;
     case STAGE_PHASES:
+        run->evidence.began_wall_ms = run->loop.wall_ms;
         aws_record(&run->cluster, &run->evidence);
-        begin_phases(run);
+        progress_begin(run);
         return;
     case STAGE_DRAIN:
         progress_stage(run, "waiting for the last answers");
         program_tick(run);
-        timeline_end(run);
+        step_stop(run);
         stacks_copy_log(run->cluster.stacks, 0, &run->evidence.user_log); /* the stop is no error */
         workload_stop(run->workload, on_drained, run);
         return;
@@ -305,7 +256,7 @@ void stage_enter(struct run *run, enum run_stage stage)
     case STAGE_RECOUNT:
         begin_recount(run);
         return;
-    case STAGE_HEAL: /* a phase may still be at it */
+    case STAGE_HEAL: /* the engine says when */
     case STAGE_END:  /* not from within what is to be freed */
         return;
     case STAGE_SETTLE:
@@ -338,130 +289,16 @@ void stage_enter(struct run *run, enum run_stage stage)
     unreachable();
 }
 
-void stage_drain(struct run *run)
-{
-    if (run->stage == STAGE_PHASES)
-        stage_enter(run, STAGE_DRAIN);
-}
-
 /* ---- Waiting ---- */
-
-static void tick_phases(struct run *run)
-{
-    uint64_t now_ns = run->loop.mono_ns;
-    struct workload_load load;
-    program_tick(run);
-    workload_load(run->workload, &load);
-    load_tick(&run->load, load, inject_active(run->inject) == 0 && !run->timeline.healing);
-    if (run->stage != STAGE_PHASES)
-        return;
-    const struct scenario_expect *broken = stop_if_tick(&run->guard, &run->evidence, now_ns);
-    if (broken != NULL) {
-        run->evidence.stopped = evidence_text(&run->evidence, "stop_if %s", broken->text);
-        evidence_event(&run->evidence, now_ns, SCENARIO_REGION_NONE, "stop", "%s",
-                       run->evidence.stopped);
-        stage_drain(run);
-    } else if (now_ns - run->evidence.began_ns > run->scenario->budgets.wall_ns) {
-        run_fail(run, "the run took longer than budgets.wall");
-    } else {
-        timeline_tick(run);
-    }
-}
-
-static void note_gone(struct run *run, uint64_t gone)
-{
-    run->evidence.gone_regions = gone;
-    for (uint8_t i = 0; i < run->cluster.region_count; i++)
-        if (gone >> i & 1)
-            evidence_event(&run->evidence, run->loop.mono_ns, i, "note",
-                           "the table itself is gone");
-}
-
-/* A program's tables may be so large that a Region needs minutes to get them back. */
-static bool is_catching_up(const struct run *run)
-{
-    uint64_t now_ns = run->loop.mono_ns;
-    return run_has_program(run) && now_ns - watch_history(run->watch)->grown_ns < GROWING_NS &&
-           now_ns - run->stage_ns < SETTLE_MAX_NS;
-}
-
-/* A run enables no key, so such a replica will not catch up. */
-static bool has_keyless_replica(const struct run *run)
-{
-    cluster_each(region, &run->cluster)
-        if (region->last_status != NULL)
-            status_each(table, region->last_status->tables)
-                if (table->keyless && !table->regional)
-                    return true;
-    return false;
-}
-
-/* The checkers of built-in workloads take each Region for a replica. False: the run has failed. */
-static bool keeps_replicas(struct run *run)
-{
-    cluster_each(region, &run->cluster) {
-        if (region->last_status == NULL)
-            continue;
-        status_each(table, region->last_status->tables) {
-            if (table->forced_splits == 0 && !table->key_lapsed)
-                continue;
-            run_fail(run,
-                     "the replica in %s cannot return to its global table, because its KMS key "
-                     "was unusable for too long; only a workload of kind exec can be judged then",
-                     region->name);
-            return false;
-        }
-    }
-    return true;
-}
-
-static void tick_settle(struct run *run)
-{
-    if (!run_has_program(run) && !keeps_replicas(run))
-        return;
-    uint64_t now_ns = run->loop.mono_ns, since_ns = run->stage_ns;
-    bool there = is_strong(run) && !run_has_program(run)
-                     ? watch_caught_up(run->watch, since_ns) && watch_led(run->watch, since_ns)
-                     : watch_converged(run->watch, since_ns);
-    /* A program may delete its tables, so the replica history says which of them are gone. */
-    uint64_t gone = run_has_program(run) ? 0 : watch_gone(run->watch, since_ns);
-    uint64_t waited_ns = now_ns - run->stage_ns;
-    if (gone != 0) { /* from the others it comes again; if all have lost it, nothing will */
-        there = gone == running(run, true) && waited_ns >= GONE_NS;
-        if (there || waited_ns >= SETTLE_NS)
-            note_gone(run, gone);
-    } else if (there && run->evidence.converged_ns == 0) {
-        run->evidence.converged_ns = now_ns;
-    }
-    bool hopeless = !there && has_keyless_replica(run);
-    if (!(there && console_feed_losses(run)) &&
-        (waited_ns < (hopeless ? GROWING_NS : SETTLE_NS) || is_catching_up(run)))
-        return;
-    run->settled_ns = run->settled_ns != 0 ? run->settled_ns : now_ns;
-    bool behind = aws_is_behind(&run->cluster, run->settled_ns);
-    if (there && (!lambda_has_caught_up(&run->cluster, run->settled_ns) || behind) &&
-        now_ns - run->settled_ns < TRIGGERS_NS)
-        return;
-    lambda_measure(&run->cluster, &run->evidence);
-    if (!there && run_has_program(run))
-        run->evidence.converged_ns = 0; /* they may have been equal for a while before */
-    if (!there)
-        run_note(run, "%s",
-                 hopeless ? "a replica lacked its KMS key, and not all replicas have caught up"
-                          : "the Regions did not become equal within a minute");
-    aws_record(&run->cluster, NULL);
-    aws_report(&run->cluster, &run->evidence, now_ns);
-    stage_enter(run, STAGE_LOOK);
-}
 
 void stage_tick(struct run *run)
 {
     switch (run->stage) {
+    case STAGE_READY:
     case STAGE_PHASES:
-        tick_phases(run);
-        return;
+    case STAGE_HEAL:
     case STAGE_SETTLE:
-        tick_settle(run);
+        timeline_tick(run);
         return;
     case STAGE_SCAN:
     case STAGE_RESCAN:
@@ -474,13 +311,6 @@ void stage_tick(struct run *run)
     case STAGE_HOMES:
         if (home_counts_answered(run))
             stage_enter(run, STAGE_RECOUNT);
-        return;
-    case STAGE_HEAL:
-        if (!run->entered && !run->timeline.healing && !run->step.alive &&
-            stacks_stopped(run->cluster.stacks)) {
-            run->entered = true;
-            begin_healing(run);
-        }
         return;
     case STAGE_END:
         if (!run->entered) {

@@ -20,24 +20,19 @@ static char *new_log_path(const struct run *run, uint32_t phase)
     return text_new("%s/" LOG_NAME, run->output.directory, phase + 1);
 }
 
-static const struct scenario_phase *phase_of(const struct run *run)
-{
-    return &run->scenario->phases[run->timeline.phase];
-}
-
 static void enter(struct run *run, enum step_state state, const char *event_kind)
 {
     run->step.state = state;
     run->step.since_ns = run->loop.mono_ns;
     evidence_event(&run->evidence, run->loop.mono_ns, SCENARIO_REGION_NONE, event_kind, "%s",
-                   phase_of(run)->name);
+                   engine_phase(&run->engine)->name);
 }
 
 static void fail(struct run *run, const char *reason)
 {
     enter(run, STEP_FAILED, REPORT_STEP_FAILED);
-    run_fail(run, "step %s %s; its output is in " LOG_NAME, phase_of(run)->name, reason,
-             run->timeline.phase + 1);
+    run_fail(run, "step %s %s; its output is in " LOG_NAME, engine_phase(&run->engine)->name,
+             reason, run->engine.phase + 1);
 }
 
 void step_remove_logs(const struct run *run)
@@ -51,10 +46,10 @@ void step_remove_logs(const struct run *run)
 
 void step_begin(struct run *run)
 {
-    char *path cleanup(text_release) = new_log_path(run, run->timeline.phase);
+    char *path cleanup(text_release) = new_log_path(run, run->engine.phase);
     enter(run, STEP_RUNNING, REPORT_STEP_BEGAN);
-    run->step.alive =
-        workload_start_command(run->workload, phase_of(run)->run, path, &run->step.supervisor);
+    run->step.alive = workload_start_command(run->workload, engine_phase(&run->engine)->run, path,
+                                             &run->step.supervisor);
     if (!run->step.alive)
         fail(run, "could not be started");
 }
@@ -74,8 +69,8 @@ void step_tick(struct run *run)
         fail(run, text_phrase("ended with exit code %d", code).text);
     } else if (!step->alive) {
         enter(run, STEP_DONE, REPORT_STEP_ENDED);
-    } else if (elapsed_ns >= phase_of(run)->run_timeout_ns) {
-        double limit_s = (double)phase_of(run)->run_timeout_ns / 1e9;
+    } else if (elapsed_ns >= engine_phase(&run->engine)->run_timeout_ns) {
+        double limit_s = (double)engine_phase(&run->engine)->run_timeout_ns / 1e9;
         fail(run, text_phrase("exceeded its run_timeout of %g s", limit_s).text);
     }
 }
@@ -102,9 +97,9 @@ void step_print_failure(const struct run *run)
     if (run->step.state != STEP_FAILED && run->step.state != STEP_STOPPED)
         return;
     struct buf tail cleanup(buf_deinit) = {0};
-    char *path cleanup(text_release) = new_log_path(run, run->timeline.phase);
+    char *path cleanup(text_release) = new_log_path(run, run->engine.phase);
     program_output_tail(path, 0, &tail);
     fflush(stdout);
-    fprintf(stderr, "the last output of step %s, from %s:\n%s", phase_of(run)->name, path,
-            buf_text(&tail));
+    fprintf(stderr, "the last output of step %s, from %s:\n%s", engine_phase(&run->engine)->name,
+            path, buf_text(&tail));
 }

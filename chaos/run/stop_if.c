@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* stop_if looks at the last second, ten times in it. A limit is broken when that has been so for as
- * long as the scenario asks, without a break; with nothing to look at there is none. */
+#include "chaos/run/stop_if.h"
 
-#include "chaos/cluster/traffic.h"
-#include "chaos/run/run_internal.h"
+#include <math.h>
+
 #include "chaos/verdict/judge/measure.h"
 
 static bool figure_of(const struct traffic_counts *sum, uint8_t metric, double *ret)
@@ -24,10 +23,10 @@ static bool figure_of(const struct traffic_counts *sum, uint8_t metric, double *
 
 /* A program has no history until the run is over, so the door's counters stand in. It has no
  * throughput while it starts up, or after it has ended. */
-static bool measure_program(const struct guard *guard, const struct evidence *evidence,
-                            const struct scenario_expect *limit, uint64_t now_ns, double *ret)
+static bool measure_program(const struct evidence *evidence, const struct traffic *traffic,
+                            bool ended, const struct scenario_expect *limit, uint64_t now_ns,
+                            double *ret)
 {
-    const struct traffic *traffic = guard->traffic;
     double worst = -1, good = 0, one;
     for (uint8_t i = 0; i < evidence->scenario->cluster.data_count; i++) {
         struct traffic_counts sum = {0};
@@ -43,33 +42,22 @@ static bool measure_program(const struct guard *guard, const struct evidence *ev
         return worst >= 0;
     }
     *ret = good;
-    return !guard->program_ended &&
-           traffic_first_ns(traffic) < now_ns - RUN_SECOND_NS - RUN_TICK_MS * RUN_MS_NS;
+    return !ended && traffic_first_ns(traffic) < now_ns - ENGINE_STOP_IF_NS - ENGINE_TICK_NS;
 }
 
-static bool measure_now(const struct guard *guard, const struct evidence *evidence,
-                        const struct scenario_expect *limit, uint64_t now_ns, double *ret)
+void stop_if_measure(const struct evidence *evidence, const struct traffic *traffic,
+                     uint64_t now_ns, struct engine_load *load)
 {
-    const struct measure_span span = {now_ns > RUN_SECOND_NS ? now_ns - RUN_SECOND_NS : 0, now_ns};
-    if (guard->traffic != NULL && limit->metric != METRIC_LAG)
-        return measure_program(guard, evidence, limit, now_ns, ret);
-    return measure_live(evidence, limit, span, ret);
-}
-
-const struct scenario_expect *stop_if_tick(struct guard *guard, const struct evidence *evidence,
-                                           uint64_t now_ns)
-{
-    const struct scenario_expects *all = &evidence->scenario->stop_if;
-    for (uint32_t i = 0; i < all->count; i++) {
-        double actual;
-        bool broken = measure_now(guard, evidence, &all->at[i], now_ns, &actual) &&
-                      scenario_expect_holds(&all->at[i], actual);
-        if (!broken)
-            guard->since_ns[i] = 0;
-        else if (guard->since_ns[i] == 0)
-            guard->since_ns[i] = now_ns;
-        if (broken && now_ns - guard->since_ns[i] >= all->at[i].for_ns)
-            return &all->at[i];
+    const struct scenario_expects *conditions = &evidence->scenario->stop_if;
+    const struct measure_span span = {now_ns > ENGINE_STOP_IF_NS ? now_ns - ENGINE_STOP_IF_NS : 0,
+                                      now_ns};
+    for (uint32_t i = 0; i < conditions->count; i++) {
+        const struct scenario_expect *condition = &conditions->at[i];
+        double value;
+        bool measured =
+            traffic != NULL && condition->metric != METRIC_LAG
+                ? measure_program(evidence, traffic, load->program_ended, condition, now_ns, &value)
+                : measure_live(evidence, condition, span, &value);
+        load->stop_if[i] = measured ? value : NAN;
     }
-    return NULL;
 }

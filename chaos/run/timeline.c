@@ -1,269 +1,220 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The phases of a scenario, one after the other on the harness's clock: each with its load, its
- * faults at their times, and an end when its time is over and what it waits for holds. To see
- * whether all Regions have the same, the clients must rest; so once its own time is over, a phase
- * that waits for that lets them. */
+/* Connects the scenario's engine (chaos/scenario/engine.h) to real processes: collects its
+ * observations, and carries out its actions. */
 
+#include "chaos/aws/host.h"
+#include "chaos/aws/lambda/lambda.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
-#include "conflict/base/check.h"
+#include "chaos/run/stop_if.h"
+#include "chaos/verdict/history/items.h"
 
-static uint64_t now_of(const struct run *run)
+/* ---- Observing ---- */
+
+static struct engine_faults observe_faults(struct run *run)
 {
-    return run->loop.mono_ns;
-}
-
-static const struct scenario_phase *phase_of(const struct run *run)
-{
-    return &run->scenario->phases[run->timeline.phase];
-}
-
-static struct evidence_phase *noted_of(struct run *run)
-{
-    return &run->evidence.phases[run->timeline.phase];
-}
-
-/* ---- Healing ---- */
-
-static void note_heal(struct run *run)
-{
-    run->evidence.healed_ns = now_of(run);
-    run->evidence.converged_ns = 0;
-    bool commanded = false; /* such a fault may stay, as a disabled key does */
+    struct engine_faults faults = {.active = inject_active(run->inject),
+                                   .of_calls = inject_active_requests(run->inject),
+                                   .all_run = true};
     for (uint32_t i = 0; i < run->evidence.fault_count; i++)
-        commanded |= run->evidence.faults[i].to_ns == 0 &&
-                     evidence_fault_is_commanded(&run->evidence.faults[i]);
-    cluster_each(region, &run->cluster)
-        if (region->ttl_held) {
-            commanded = true;
-            run_note(run, "%s keeps its hold of TTL", region->name);
-        }
-    evidence_event(&run->evidence, now_of(run), SCENARIO_REGION_NONE, "heal", "all faults%s undone",
-                   commanded ? " of the scenario" : "");
+        faults.commanded |= run->evidence.faults[i].to_ns == 0 &&
+                            evidence_fault_is_commanded(&run->evidence.faults[i]);
+    cluster_each(region, &run->cluster) {
+        faults.commanded |= region->ttl_held;
+        faults.all_run &= region->state == REGION_RUNNING;
+    }
+    return faults;
 }
 
-void timeline_heal(struct run *run, void (*done)(void *context, bool good, const char *error))
+/* A program has no history until the run is over, so the front door's counters stand in. */
+static void observe_load(struct run *run, struct engine_load *ret)
 {
-    note_heal(run);
-    inject_heal(run->inject, 60 * RUN_SECOND_NS, done, run);
+    const struct engine *engine = &run->engine;
+    const struct traffic *traffic = run_has_program(run) ? run->cluster.traffic : NULL;
+    ret->writes =
+        traffic != NULL ? traffic_acknowledged_writes(traffic) : run->evidence.history.write_count;
+    ret->served = stacks_have_served(run->cluster.stacks, engine->phase_ns);
+    if (engine_awaits_homes(engine, run->loop.mono_ns))
+        ret->homes_written =
+            home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);
+    ret->program_ended = run->program_told;
+    ret->step_done = run->step.state == STEP_DONE;
+    ret->drained =
+        run->stage == STAGE_HEAL && !run->step.alive && stacks_stopped(run->cluster.stacks);
+    stop_if_measure(&run->evidence, traffic, run->loop.mono_ns, ret);
 }
+
+/* A run enables no key, so such a replica will not catch up. */
+static bool has_keyless_replica(const struct run *run)
+{
+    cluster_each(region, &run->cluster)
+        if (region->last_status != NULL)
+            status_each(table, region->last_status->tables)
+                if (table->keyless && !table->regional)
+                    return true;
+    return false;
+}
+
+static struct engine_replicas observe_replicas(struct run *run)
+{
+    struct engine_replicas replicas = watch_replicas(run->watch);
+    uint64_t since_ns = run->engine.settled_ns != 0 ? run->engine.settled_ns : run->loop.mono_ns;
+    if (run->stage != STAGE_SETTLE)
+        return replicas;
+    replicas.stuck = has_keyless_replica(run);
+    replicas.counting_losses = !console_feed_losses(run);
+    replicas.consumers_behind =
+        aws_is_behind(&run->cluster, since_ns) || !lambda_has_caught_up(&run->cluster, since_ns);
+    return replicas;
+}
+
+/* ---- Acting ---- */
+
+static void step(struct run *run, enum engine_input_kind kind, const char *heal_error);
 
 static void on_healed(void *context, bool good, const char *error)
 {
-    struct run *run = context;
-    run->timeline.healing = false;
-    if (!good)
-        run_fail(run, "not all could be healed: %s", error == NULL ? "no reason given" : error);
+    step(context, ENGINE_HEALED, good ? NULL : error);
 }
 
-/* ---- Faults ---- */
-
-static void begin_fault(struct run *run, const struct scenario_fault *fault)
+static void note_ttl_holds(struct run *run)
 {
-    if (fault->verb == VERB_HEAL_ALL)
-        note_heal(run);
-    else if (run_has_program(run))
-        run->evidence.converged_ns = 0;
-    inject_begin(run->inject, fault);
+    cluster_each(region, &run->cluster)
+        if (region->ttl_held)
+            run_note(run, "%s keeps its hold of TTL", region->name);
 }
 
-static void begin_due(struct run *run);
+static void finish(struct run *run)
+{
+    if (run->engine.failed) {
+        stage_enter(run, STAGE_END);
+        return;
+    }
+    lambda_measure(&run->cluster, &run->evidence);
+    aws_record(&run->cluster, NULL);
+    aws_report(&run->cluster, &run->evidence, run->engine.now_ns);
+    stage_enter(run, STAGE_LOOK);
+}
 
-static void on_timer(uv_timer_t *timer)
+static void act(void *context, const struct engine_action *action)
+{
+    struct run *run = context;
+    switch (action->kind) {
+    case ACTION_BEGIN:
+        stage_enter(run, STAGE_PHASES);
+        break;
+    case ACTION_BEGIN_PHASE:
+        progress_stage(run, evidence_text(&run->evidence, "phase %s", action->phase->name));
+        workload_phase(run->workload, action->phase);
+        break;
+    case ACTION_REST:
+        workload_phase(run->workload,
+                       &(struct scenario_phase){.idle = true, .writers = action->phase->writers});
+        break;
+    case ACTION_RUN_STEP:
+        step_begin(run);
+        break;
+    case ACTION_BEGIN_FAULT:
+        if (action->fault->verb == VERB_HEAL_ALL)
+            note_ttl_holds(run);
+        inject_begin(run->inject, action->fault);
+        break;
+    case ACTION_HEAL:
+        note_ttl_holds(run);
+        inject_heal(run->inject, ENGINE_HEAL_NS, on_healed, run);
+        break;
+    case ACTION_DRAIN:
+        stage_enter(run, STAGE_DRAIN);
+        break;
+    case ACTION_SETTLE:
+        stage_enter(run, STAGE_SETTLE);
+        break;
+    case ACTION_FINISH:
+        finish(run);
+        break;
+    case ACTION_END_PHASE:
+    case ACTION_STOP_IF:
+    case ACTION_FAIL:
+    case ACTION_EVENT:
+        break;
+    }
+}
+
+/* ---- Stepping ---- */
+
+static void on_deadline(uv_timer_t *timer)
 {
     struct run *run = timer->data;
     loop_refresh_time(&run->loop);
-    begin_due(run);
+    timeline_wake(run);
 }
 
-static void begin_due(struct run *run)
+/* An action may fail the run, which calls this again. The next tick then reports the failure. */
+static void step(struct run *run, enum engine_input_kind kind, const char *heal_error)
 {
-    const struct scenario_phase *phase = phase_of(run);
-    uint64_t into_ns = now_of(run) - run->timeline.from_ns;
-    while (run->timeline.fault < phase->fault_count) {
-        const struct scenario_fault *fault = &phase->faults[run->timeline.fault];
-        if (fault->at_ns > into_ns) {
-            uv_timer_start(&run->timeline.timer, on_timer,
-                           (fault->at_ns - into_ns + RUN_MS_NS - 1) / RUN_MS_NS, 0);
-            return;
-        }
-        run->timeline.fault++;
-        begin_fault(run, fault);
-    }
-}
-
-/* ---- Phases ---- */
-
-/* A program has no history until the run is over. */
-static uint64_t count_writes(const struct run *run)
-{
-    return run_has_program(run) ? traffic_acknowledged_writes(run->cluster.traffic)
-                                : run->evidence.history.write_count;
-}
-
-static void begin_phase(struct run *run)
-{
-    const struct scenario_phase *phase = phase_of(run);
-    run->timeline.fault = 0;
-    run->timeline.from_ns = now_of(run);
-    run->timeline.writes = count_writes(run);
-    run->timeline.paused_ns = phase->idle ? now_of(run) : 0;
-    run->step =
-        (struct step){.state = phase->run != NULL ? STEP_DUE : STEP_DONE, .since_ns = now_of(run)};
-    *noted_of(run) = (struct evidence_phase){.name = phase->name, .from_ns = now_of(run)};
-    run->evidence.phase_count = run->timeline.phase + 1;
-    progress_stage(run, evidence_text(&run->evidence, "phase %s", phase->name));
-    workload_phase(run->workload, phase);
-    if (phase->heal && !run->timeline.healing) {
-        run->timeline.healing = true;
-        timeline_heal(run, on_healed);
-    }
-    begin_due(run);
-}
-
-void timeline_init(struct run *run)
-{
-    check(uv_timer_init(&run->loop.uv, &run->timeline.timer) == 0);
-    run->timeline.timer.data = run;
-    run->evidence.phases =
-        arena_array(&run->evidence.arena, struct evidence_phase, run->scenario->phase_count + 1);
+    if (run->stepping || run->stage > STAGE_SETTLE)
+        return;
+    struct engine_input input = {.kind = kind,
+                                 .now_ns = run->loop.mono_ns,
+                                 .failed = run->evidence.harness != NULL,
+                                 .heal_error = heal_error,
+                                 .faults = observe_faults(run)};
+    run->stepping = true;
+    if (kind == ENGINE_TICK)
+        observe_load(run, &input.load);
+    if (kind == ENGINE_TICK && engine_watches_replicas(&run->engine, input.now_ns))
+        input.replicas = observe_replicas(run);
+    evidence_step_engine(&run->evidence, &run->engine, &input, act, run);
+    run->stepping = false;
+    uint64_t deadline_ns = engine_deadline(&run->engine);
+    if (deadline_ns != UINT64_MAX)
+        uv_timer_start(&run->deadline, on_deadline,
+                       (numbers_since(run->loop.mono_ns, deadline_ns) + RUN_MS_NS - 1) / RUN_MS_NS,
+                       0);
 }
 
 void timeline_begin(struct run *run)
 {
-    run->timeline.phase = 0;
-    begin_phase(run);
+    engine_init(&run->engine, run->scenario, run->loop.mono_ns);
+    step(run, ENGINE_TICK, NULL);
 }
 
-void timeline_end(struct run *run)
+void timeline_wake(struct run *run)
 {
-    uv_timer_stop(&run->timeline.timer);
-    step_stop(run);
-    struct evidence_phase *noted = noted_of(run);
-    if (run->evidence.phase_count > 0 && noted->to_ns == 0)
-        noted->to_ns = now_of(run);
+    step(run, ENGINE_DEADLINE, NULL);
 }
 
-void timeline_deinit(struct run *run)
+/* Fails the run if a replica has left, as the checkers of built-in workloads take each Region for
+ * one. */
+static void require_replicas(struct run *run)
 {
-    uv_close((uv_handle_t *)&run->timeline.timer, NULL);
-}
-
-/* The clients rest until the next phase. */
-static void let_rest(struct run *run)
-{
-    struct scenario_phase idle = *phase_of(run);
-    idle.idle = true;
-    run->timeline.paused_ns = now_of(run);
-    workload_phase(run->workload, &idle);
-}
-
-static bool holds(struct run *run, const struct scenario_until *until)
-{
-    uint64_t since = run->timeline.paused_ns;
-    if (since < run->evidence.healed_ns)
-        since = run->evidence.healed_ns;
-    if (since < run->step.since_ns) /* the end of the step, or else the phase's beginning */
-        since = run->step.since_ns;
-    if (until->converged && !watch_converged(run->watch, since))
-        return false;
-    if (until->caught_up && !watch_caught_up(run->watch, since))
-        return false;
-    if (until->leaders && !watch_led(run->watch, since))
-        return false;
-    if (run->evidence.converged_ns == 0 && (until->converged || until->caught_up))
-        run->evidence.converged_ns = now_of(run);
-    return true;
-}
-
-static void next_phase(struct run *run)
-{
-    noted_of(run)->to_ns = now_of(run);
-    run->timeline.phase++;
-    if (run->timeline.phase < run->scenario->phase_count)
-        begin_phase(run);
-    else
-        stage_drain(run);
-}
-
-/* A program rests when it likes, so the Regions may become equal long before a phase ends. */
-static void watch_program_converge(struct run *run)
-{
-    struct evidence *evidence = &run->evidence;
-    if (evidence->healed_ns != 0 && evidence->converged_ns == 0 && !run->timeline.healing &&
-        inject_active(run->inject) == 0 && watch_converged(run->watch, evidence->healed_ns))
-        evidence->converged_ns = now_of(run);
-}
-
-static enum home_wait look_for_load(struct run *run, const struct scenario_until *until)
-{
-    int code;
-    if (until->homes_written != 0)
-        return home_counts_wait(run, until->homes_written, run->timeline.from_ns);
-    if (until->served ? stacks_have_served(run->cluster.stacks, run->timeline.from_ns)
-                      : count_writes(run) - run->timeline.writes >= until->writes)
-        return HOME_WAIT_OVER;
-    return workload_exited(run->workload, &code) ? HOME_WAIT_IN_VAIN : HOME_WAIT_ON;
-}
-
-/* Without such a write or user the later phases would test nothing, so the run ends. */
-static void await_load(struct run *run, uint64_t waited_ns)
-{
-    const struct scenario_until *until = &phase_of(run)->until;
-    enum home_wait wait = look_for_load(run, until);
-    if (wait == HOME_WAIT_OVER) {
-        next_phase(run);
-    } else if (wait == HOME_WAIT_IN_VAIN || waited_ns >= until->timeout_ns) {
-        noted_of(run)->timed_out = true;
-        stage_drain(run);
+    cluster_each(region, &run->cluster) {
+        if (region->last_status == NULL)
+            continue;
+        status_each(table, region->last_status->tables) {
+            if (table->forced_splits == 0 && !table->key_lapsed)
+                continue;
+            run_fail(run,
+                     "the replica in %s cannot return to its global table, because its KMS key "
+                     "was unusable for too long; only a workload of kind exec can be judged then",
+                     region->name);
+            return;
+        }
     }
 }
 
 void timeline_tick(struct run *run)
 {
-    const struct scenario_phase *phase = phase_of(run);
-    const struct scenario_until *until = &phase->until;
-    uint64_t into_ns = now_of(run) - run->timeline.from_ns;
-    int code;
-    if (run_has_program(run))
-        watch_program_converge(run);
-    if (run->step.state == STEP_DUE && !run->timeline.healing)
-        step_begin(run);
-    if (run->step.state != STEP_DONE)
-        return;
-    if (run_has_program(run) && workload_exited(run->workload, &code) &&
-        run->timeline.phase + 1 == run->scenario->phase_count &&
-        inject_active(run->inject) == inject_active_requests(run->inject) &&
-        run->timeline.fault == phase->fault_count && !phase->has_until) {
-        next_phase(run); /* the program is done, and nothing is left to try on it */
-        return;
+    if (run->stage == STAGE_PHASES) {
+        struct workload_load load;
+        program_tick(run);
+        workload_load(run->workload, &load);
+        load_tick(&run->load, load, inject_active(run->inject) == 0 && !run->engine.healing);
     }
-    if (into_ns < phase->for_ns || run->timeline.fault < phase->fault_count)
-        return;
-    if (!phase->has_until) {
-        next_phase(run);
-        return;
-    }
-    uint64_t step_ns = run->step.since_ns - run->timeline.from_ns;
-    uint64_t waited_ns = into_ns - (step_ns > phase->for_ns ? step_ns : phase->for_ns);
-    if (until->homes_written != 0 || until->served || until->writes != 0) {
-        await_load(run, waited_ns);
-        return;
-    }
-    if ((until->converged || until->caught_up) && run->timeline.paused_ns == 0)
-        let_rest(run);
-    if (!run->timeline.healing && holds(run, until)) {
-        next_phase(run);
-    } else if (waited_ns >= until->timeout_ns) {
-        noted_of(run)->timed_out = true;
-        next_phase(run);
-    }
-}
-
-uint64_t timeline_length_ns(const struct scenario *scenario)
-{
-    uint64_t length = 0;
-    for (uint32_t i = 0; i < scenario->phase_count; i++)
-        length += scenario->phases[i].for_ns;
-    return length;
+    if (run->stage == STAGE_PHASES &&
+        run->loop.mono_ns - run->evidence.began_ns > run->scenario->budgets.wall_ns)
+        run_fail(run, "the run took longer than budgets.wall");
+    if (run->stage == STAGE_SETTLE && !run_has_program(run))
+        require_replicas(run);
+    step(run, ENGINE_TICK, NULL);
 }

@@ -143,6 +143,23 @@ bool active_faults_aim(const struct active_faults *faults, struct active_fault *
     return fault->regions != 0;
 }
 
+bool active_faults_aim_transfer(const struct active_faults *faults, struct active_fault *fault,
+                                uint32_t running_set, struct buf *refusal)
+{
+    const struct scenario_cluster *cluster = faults->cluster;
+    uint8_t count = cluster->region_count, leader = (uint8_t)__builtin_ctz(fault->regions);
+    fault->heir = fault->spec->to;
+    if (fault->heir < count)
+        fault->regions = (uint8_t)(scenario_data_index_set(cluster) & ~(1u << fault->heir));
+    for (uint8_t i = 1; i < count && fault->heir == SCENARIO_REGION_NONE; i++) {
+        uint8_t index = (uint8_t)((leader + i) % count);
+        if (scenario_has_data(cluster, index) && running_set >> index & 1)
+            fault->heir = index;
+    }
+    return (fault->heir < count && scenario_has_data(cluster, fault->heir)) ||
+           text_fail(refusal, "no Region with data is there to lead");
+}
+
 void active_faults_print_target(const struct active_faults *faults,
                                 const struct active_fault *fault, struct buf *to)
 {

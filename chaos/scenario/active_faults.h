@@ -4,7 +4,8 @@
 
 /* Works out the state that overlapping faults ask of each Region and link. The two back ends,
  * chaos/inject and chaos/sim/scenario, make their cluster match that state. This module is pure:
- * a back end owns the faults and the timers, and says which processes run.
+ * a back end owns the faults and the timers, says which processes run, and reports the signs of
+ * each fault's effect.
  *
  *     aim -> begin -> step, step, ... -> end -> remove
  *
@@ -17,6 +18,8 @@
 
 /* A scenario has fewer, but a command may strike any Region of a running cluster. */
 enum { ACTIVE_REGIONS_MAX = 16 };
+/* An order such as leader.transfer is repeated until its Regions have carried it out. */
+enum { ORDER_AGAIN_MS = 200, ORDER_MS_MAX = 10000 };
 
 struct active_fault {
     struct list link;
@@ -26,6 +29,8 @@ struct active_fault {
     uint16_t held;                      /* it keeps them dead or paused; a restart, past its end */
     bool lasts;                         /* it has begun and not ended */
     uint32_t steps;                     /* its beginning is the first */
+    uint32_t signs;                     /* enum fault_sign: those that the back end has observed */
+    uint8_t heir;                       /* leader.transfer: the Region that is to lead */
     uint64_t began_ns;
     uint64_t luck; /* of a swizzle; the back end draws it */
 };
@@ -55,6 +60,10 @@ struct active_fault *active_faults_next(const struct active_faults *faults,
  * `leader_set` has all that lead any. False: it has no target, and `refusal` says why. */
 bool active_faults_aim(const struct active_faults *faults, struct active_fault *fault,
                        uint8_t leader, uint8_t leader_set, struct buf *refusal);
+/* After aiming a leader.transfer: sets `heir`, and `regions` to those that must hand over. That is
+ * from all to the named Region, or else from the leader to the next in `running_set`. */
+bool active_faults_aim_transfer(const struct active_faults *faults, struct active_fault *fault,
+                                uint32_t running_set, struct buf *refusal);
 /* The Regions at either end of its links. */
 uint16_t active_fault_link_ends(const struct active_fault *fault);
 /* "us-east-1, eu-west-1"; of links, "us-east-1 -> eu-west-1, eu-west-1 -> us-east-1". */
@@ -73,6 +82,23 @@ void active_fault_narrow(struct active_fault *fault);
 bool active_fault_release(struct active_fault *fault, uint32_t index);
 /* Whether `ender`, which is beginning, ends `other`. */
 bool active_fault_ends(const struct active_fault *ender, const struct active_fault *other);
+
+static inline void active_fault_observe(struct active_fault *fault, uint32_t signs, bool seen)
+{
+    fault->signs |= seen ? signs : 0;
+}
+static inline bool active_fault_had_effect(const struct active_fault *fault)
+{
+    return (scenario_verb_info(fault->spec->verb)->signs & ~fault->signs) == 0;
+}
+
+/* Healing ends the faults in two rounds, and those that hold a process in the second. A fault that
+ * met only a dead Region would otherwise seem to have an effect when healing starts that Region. */
+enum { HEAL_ROUNDS = 2 };
+static inline bool active_fault_heals_in(const struct active_fault *fault, int round)
+{
+    return round > 0 || fault->held == 0;
+}
 
 static inline void active_fault_step(struct active_fault *fault)
 {

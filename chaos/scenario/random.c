@@ -47,7 +47,8 @@ static void thin_out(struct rng *rng, double weight[SCENARIO_VERB_COUNT])
 {
     enum scenario_verb keep = random_draw_weighted(rng, weight, SCENARIO_VERB_COUNT);
     for (uint32_t i = 0; i < SCENARIO_VERB_COUNT; i++) {
-        if (scenario_verb_has(i, VERB_AFTER_0_1_0) && !(weight[i] > 0))
+        bool is_new = i > VERB_API_THROTTLE && i < VERB_UNDO;
+        if (is_new && !(weight[i] > 0))
             continue;
         bool out = rng_one_in(rng, 2);
         if (out && i != (uint32_t)keep)

@@ -21,6 +21,7 @@
 #include "conflict/base/arena.h"
 #include "conflict/base/bytes.h"
 #include "region/iam/account.h"
+#include "region/op/op_set.h"
 
 enum {
     SCENARIO_REGIONS_MAX = 8,
@@ -270,6 +271,10 @@ struct scenario_fault {
 
 /* Its share, to the nearest percent. */
 uint32_t scenario_fault_percent(const struct scenario_fault *fault);
+/* The operations that it names; empty: all. */
+struct op_set scenario_fault_operations(const struct scenario_fault *spec);
+/* Whether it acts on one table alone, and has no effect without it. */
+bool scenario_fault_needs_table(const struct scenario_fault *spec);
 
 /* The phase lasts until all of what is asked for holds, at least for_ns and at most timeout_ns
  * more.

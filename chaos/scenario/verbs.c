@@ -8,13 +8,14 @@
 #include "conflict/base/rng.h"
 
 static const struct scenario_verb_info verbs[] = {
-#define VERB(enumerator, text, lasts, on, must, may, undone_by, ...)                               \
+#define VERB(enumerator, text, lasts, on, must, may, undone_by, proof, ...)                        \
     {.name = text,                                                                                 \
      .lasting = VERB_##lasts,                                                                      \
      .target = TARGET_##on,                                                                        \
      .required = must,                                                                             \
      .optional = may,                                                                              \
      .undo = VERB_##undone_by,                                                                     \
+     .signs = proof,                                                                               \
      .help = __VA_ARGS__},
     SCENARIO_VERB_MAP(VERB)
 #undef VERB
@@ -49,6 +50,20 @@ enum scenario_verb scenario_verb_find(struct bytes name)
     while (verb < SCENARIO_VERB_COUNT && !bytes_is(name, verbs[verb].name))
         verb++;
     return verb;
+}
+
+struct op_set scenario_fault_operations(const struct scenario_fault *spec)
+{
+    struct op_set operations = {0};
+    for (uint32_t i = 0; i < spec->operations.count; i++)
+        op_set_add(&operations, op_find(bytes_text(spec->operations.at[i])));
+    return operations;
+}
+
+bool scenario_fault_needs_table(const struct scenario_fault *spec)
+{
+    return (spec->verb == VERB_REPLICATION_PAUSE && spec->table != NULL) ||
+           (scenario_verb_info(spec->verb)->required & PARAM_BIT(TABLE)) != 0;
 }
 
 const char *scenario_region_name(const struct scenario_cluster *cluster, uint8_t region)

@@ -237,34 +237,6 @@ json_t *api_fault_json(const struct api_fault_list *list)
     return all;
 }
 
-static void print_member(const char *name, const char *value, bool quoted, struct buf *to)
-{
-    if (value[0] == 0)
-        return;
-    json_t *text cleanup(json_release) = quoted ? json_string(value) : NULL;
-    char *json cleanup(text_release) = json_dumps(text, JSON_ENCODE_ANY | JSON_ENSURE_ASCII);
-    buf_printf(to, "%s%s %s", to->len > 0 ? ", " : "", name,
-               !quoted        ? value
-               : json != NULL ? json
-                              : "?");
-}
-
-void api_fault_print_scope(const char *table, const struct throttle_aim *aim,
-                           struct op_set operations, struct buf *to)
-{
-    print_member("table", table, false, to);
-    print_member("index", aim->index, true, to);
-    print_member("key", aim->key, true, to);
-    print_member("reason", aim->has_reason ? throttle_reason_name(aim->reason) : "", false, to);
-    const char *before = to->len > 0 ? ", only " : "only ";
-    for (enum op_kind kind = 0; kind < OP_KIND_COUNT; kind++) {
-        if (op_set_has(&operations, kind)) {
-            buf_printf(to, "%s%s", before, op_name(kind));
-            before = " and ";
-        }
-    }
-}
-
 char *api_fault_rules(const struct api_fault_list *list)
 {
     json_t *rules = json_array(), *body cleanup(json_release) = json_pack("{s:o}", "faults", rules);

@@ -37,10 +37,6 @@ void api_fault_heal(struct api_fault_list *list, const struct api_fault *like);
 
 /* [{percent, error, operations, table, reason, index, key}]; each member only where it is set. */
 json_t *api_fault_json(const struct api_fault_list *list);
-/* Fills an empty buffer with `table orders, index "by-day", key "42", reason ..., only PutItem`, as
- * far as they are set. Index and key are JSON strings in ASCII, so they are safe on a terminal. */
-void api_fault_print_scope(const char *table, const struct throttle_aim *aim,
-                           struct op_set operations, struct buf *to);
 /* The body for faults_set_standing. The caller frees it. */
 char *api_fault_rules(const struct api_fault_list *list);
 

@@ -396,12 +396,12 @@ static void serve(void *context, struct control_request *request)
 
 static uint64_t leaders(void *context)
 {
-    return watch_leaders(((struct fault_api *)context)->watch);
+    return groups_leader_set(watch_groups(((struct fault_api *)context)->watch));
 }
 
 static uint8_t leader_of(void *context, const char *table)
 {
-    return watch_leader_of(((struct fault_api *)context)->watch, table);
+    return groups_leader_of(watch_groups(((struct fault_api *)context)->watch), table);
 }
 
 struct fault_api *fault_api_open(struct control *control, struct watch *watch,

@@ -345,7 +345,7 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     copy_samples(record, evidence);
     for (uint32_t i = 0; i < record->leader_gap_count; i++)
         evidence_add_leader_gap(evidence, record->leader_gaps[i]);
-    watch_add_open_gaps(config->watch, evidence);
+    groups_note_open_gaps(watch_groups(config->watch), evidence);
     stacks_copy_log(config->control->cluster->stacks, evidence->began_ns, &evidence->user_log);
 
     /* The replica history needs all losses to explain its tables. The judge gets those of the span.

@@ -184,19 +184,6 @@ static void remember(struct watched *region)
                         watch->cluster->loop->mono_ns);
 }
 
-static void note_leader_gaps(struct watched *region)
-{
-    struct evidence *evidence = region->watch->evidence;
-    uint64_t noted_ns = region->gaps_noted_ns;
-    status_each(group, region->status->groups) {
-        if (group->gap_to_ns > noted_ns && evidence->began_ns != 0)
-            evidence_add_leader_gap(evidence,
-                                    (struct evidence_leader_gap){group->table, group->gap_from_ns,
-                                                                 .to_ns = group->gap_to_ns});
-        numbers_raise(&region->gaps_noted_ns, group->gap_to_ns);
-    }
-}
-
 static void serve_waits(struct watch *watch);
 
 static void take_answer(struct watched *region, const struct http_answer *answer)
@@ -214,7 +201,7 @@ static void take_answer(struct watched *region, const struct http_answer *answer
     remember(region);
     tell_denials(region);
     tell_splits(region);
-    note_leader_gaps(region);
+    groups_note_gaps(status, &region->gaps_noted_ns, region->watch->evidence);
     region->settled = is_settled(region) ? region->settled + 1 : 0;
 }
 
@@ -309,18 +296,6 @@ static bool is_up(const struct watched *region, uint64_t now_ns)
 
 /* ---- Samples ---- */
 
-static void tell_leaders(struct watch *watch, uint64_t now_ns)
-{
-    uint64_t leaders = watch_leaders(watch);
-    for (uint32_t i = 0; i < watch->count; i++) {
-        uint32_t leads = watch->regions[i].status->leads;
-        if ((leaders & ~watch->leaders) >> i & 1)
-            evidence_event(watch->evidence, now_ns, (uint8_t)i, "leader", "leads %u partition%s",
-                           leads, leads == 1 ? "" : "s");
-    }
-    watch->leaders = leaders;
-}
-
 /* As events of the cluster. */
 static void tell_changes(struct watched *region, uint32_t leads, uint64_t conflicts,
                          uint64_t now_ns)
@@ -381,7 +356,7 @@ void watch_tick(struct watch *watch, uint64_t now_ns)
     }
     watch->ticks++;
     watch_sample(watch, now_ns);
-    tell_leaders(watch, now_ns);
+    groups_note_leaders(watch_groups(watch), now_ns, &watch->leaders, watch->evidence);
     if (watch->evidence->scenario->workload.kind == SCENARIO_EXEC)
         return; /* live_report.h counts its losses exactly */
     while (watch->losses_told < watch->evidence->disk_loss_count)

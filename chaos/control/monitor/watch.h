@@ -4,14 +4,15 @@
 
 /* What the Regions say of themselves while a run goes on: each is asked for its status every 100
  * ms, never twice at a time. From it come the samples of the evidence, the marks of leaders, and
- * the answer to "have they all the same by now?". Only answers that were asked for after `since`
- * count there, for an old one may be of a better time. */
+ * the answer to "have they all the same by now?". */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 #include "chaos/cluster/cluster.h"
+#include "chaos/cluster/status/groups.h"
 #include "chaos/cluster/status/replica_history.h"
+#include "chaos/scenario/engine.h"
 
 struct watch;
 
@@ -39,16 +40,10 @@ size_t watch_answer_bytes(const struct watch *watch);
  * replaces the first when it holds as much. Returns the time from which the replica history is
  * whole; 0: from the start. */
 uint64_t watch_renew_history(struct watch *watch, size_t past_bytes_max);
-/* Whether every counted table is in all its members (replica_history_members), has nothing to send
- * and as many items as elsewhere, in two answers of each data Region; and strong ones are caught up
- * and led. A table that no Region has is not waited for. */
-bool watch_converged(const struct watch *watch, uint64_t since_ns);
-/* Bits of the data Regions that run and have no table any more, though they had some. */
-uint64_t watch_gone(const struct watch *watch, uint64_t since_ns);
-/* Whether every member of every group has all entries applied, and serves. */
-bool watch_caught_up(const struct watch *watch, uint64_t since_ns);
-/* Whether every group has a leader that serves, and one only. */
-bool watch_led(const struct watch *watch, uint64_t since_ns);
+/* Compares the last answers, for the scenario's engine. */
+struct engine_replicas watch_replicas(struct watch *watch);
+/* The consensus groups in the last answers; valid until the next answer. */
+const struct groups *watch_groups(struct watch *watch);
 /* How many tombstones the data Regions hold together; UINT64_MAX: one has not said. */
 uint64_t watch_tombstones(const struct watch *watch, uint64_t since_ns);
 /* All tables that the Regions have told of, with their replicas and log numbers. */
@@ -58,11 +53,5 @@ struct replica_history *watch_history(struct watch *watch);
 uint64_t watch_count_unheard(const struct watch *watch, uint64_t since_ns);
 /* Whether the Region's last answer shows no such table, or one without a replica. */
 bool watch_lacks_global(const struct watch *watch, uint32_t index, struct bytes table);
-/* Adds a gap up to evidence->ended_ns for each group in which no running member knows a leader. */
-void watch_add_open_gaps(const struct watch *watch, struct evidence *evidence);
-/* Regions that lead, as bits. */
-uint64_t watch_leaders(const struct watch *watch);
-/* Who leads the table, or most groups (NULL); SCENARIO_REGION_NONE. */
-uint8_t watch_leader_of(const struct watch *watch, const char *table);
 
 #endif

@@ -45,6 +45,7 @@ struct watch {
     struct evidence *evidence;
     uint64_t ticks;
     uint64_t leaders; /* bits, as last told */
+    struct groups groups;
     struct watched regions[SCENARIO_REGIONS_MAX];
     uint32_t count;
     struct region_calls calls;

@@ -1,12 +1,13 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The course of a run: the cluster of the scenario with the figures that a Region process has by
- * default, its table, phase after phase, the end, the judgement. */
+/* Builds the scenario's cluster in the simulator, and connects the engine (chaos/scenario/engine.h)
+ * to it: collects the engine's observations, and carries out its actions. */
 
 #include "chaos/sim/scenario/play_internal.h"
 #include "chaos/verdict/report/report.h"
 
 #include <stdio.h>
 
+#include "chaos/run/stop_if.h"
 #include "chaos/scenario/accounts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -18,14 +19,9 @@ void play_later(struct play *play, uint64_t at_ns, int kind, uint64_t id, uint64
     sim_schedule(&play->cluster.sim, at_ns, &event);
 }
 
-static bool stop(void *context)
-{
-    return ((struct play *)context)->stopped;
-}
-
 void play_run(struct play *play, uint64_t until_ns)
 {
-    sim_cluster_run(&play->cluster, until_ns, stop);
+    sim_cluster_run(&play->cluster, until_ns, NULL);
 }
 
 /* ---- Events ---- */
@@ -43,8 +39,8 @@ static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
 static void underived(void *context, uint32_t node, const char *violation)
 {
     struct play *play = context;
-    play->evidence->harness = evidence_text(play->evidence, "node %u: %s", node, violation);
-    play->stopped = true;
+    evidence_fail(play->evidence, now_of(play),
+                  evidence_text(play->evidence, "node %u: %s", node, violation));
 }
 
 static bool is_current(const struct play *play, const struct sim_event *event)
@@ -71,9 +67,6 @@ static void event_run(void *context, const struct sim_event *event)
     case EVENT_TIMEOUT:
         play_request_timeout(play, id, event->generation);
         break;
-    case EVENT_FAULT:
-        play_fault_begin(play, &play->faults[id]);
-        break;
     case EVENT_FAULT_STEP:
         play_fault_step(play, &play->faults[id]);
         break;
@@ -85,7 +78,7 @@ static void event_run(void *context, const struct sim_event *event)
         break;
     case EVENT_SAMPLE:
         play_sample(play);
-        play_later(play, now_of(play) + 100 * ms, EVENT_SAMPLE, 0, 0);
+        play_later(play, now_of(play) + ENGINE_TICK_NS, EVENT_SAMPLE, 0, 0);
         break;
     default:
         unreachable();
@@ -139,75 +132,92 @@ static void open_cluster(struct play *play)
         sim_cluster_start(&play->cluster, i);
 }
 
-/* ---- Phases ---- */
+/* ---- The engine ---- */
 
-static bool until_holds(struct play *play, const struct scenario_until *until)
+static void act(void *context, const struct engine_action *action)
 {
-    bool equal = play_equal(play);
-    if ((until->converged || until->caught_up) && !equal)
-        return false;
-    if (until->leaders && !play_led(play))
-        return false;
-    if ((until->converged || until->caught_up) && play->evidence->converged_ns == 0)
-        play->evidence->converged_ns = now_of(play);
-    return true;
-}
-
-static void wait_until(struct play *play, const struct scenario_phase *phase,
-                       struct evidence_phase *noted, uint64_t writes_due)
-{
-    uint64_t end = now_of(play) + phase->until.timeout_ns;
-    if (phase->until.converged || phase->until.caught_up)
+    struct play *play = context;
+    switch (action->kind) {
+    case ACTION_BEGIN:
+        play_later(play, now_of(play), EVENT_SAMPLE, 0, 0);
+        break;
+    case ACTION_BEGIN_PHASE:
+        play_load_phase(play, action->phase);
+        break;
+    case ACTION_REST:
+    case ACTION_DRAIN:
         play_load_stop(play);
-    while (!play->stopped && (play->evidence->history.write_count < writes_due ||
-                              !until_holds(play, &phase->until))) {
-        if (now_of(play) >= end) {
-            noted->timed_out = true;
-            play->stopped = phase->until.writes != 0; /* the later phases would test nothing */
-            return;
-        }
-        play_run(play, now_of(play) + 100 * ms);
-    }
-}
-
-/* `first` is the number of the phase's first fault. */
-static void run_phase(struct play *play, uint32_t index, uint32_t first)
-{
-    const struct scenario_phase *phase = &play->scenario->phases[index];
-    struct evidence_phase *noted = &play->evidence->phases[play->evidence->phase_count++];
-    uint64_t from = now_of(play), to = from + phase->for_ns;
-    uint64_t writes_due = play->evidence->history.write_count + phase->until.writes;
-    *noted = (struct evidence_phase){.name = phase->name, .from_ns = from};
-    play_load_phase(play, phase);
-    if (!phase->idle)
-        play->evidence->converged_ns = 0;
-    if (phase->heal)
+        break;
+    case ACTION_BEGIN_FAULT:
+        play_fault_begin(play, &play->faults[action->index]);
+        break;
+    case ACTION_HEAL:
         play_heal(play);
-    for (uint32_t i = 0; i < phase->fault_count; i++) {
-        uint64_t at = from + phase->faults[i].at_ns;
-        play_later(play, at, EVENT_FAULT, first + i, 0);
-        to = at > to ? at : to;
+        break;
+    case ACTION_RUN_STEP: /* play_accepts has refused it */
+        unreachable();
+    case ACTION_SETTLE:
+    case ACTION_FINISH:
+    case ACTION_END_PHASE:
+    case ACTION_STOP_IF:
+    case ACTION_FAIL:
+    case ACTION_EVENT:
+        break;
     }
-    play_run(play, to);
-    if (phase->has_until)
-        wait_until(play, phase, noted, writes_due);
-    noted->to_ns = now_of(play);
 }
 
-static void run_phases(struct play *play)
+/* Returns the name of a Region that does not run, or NULL. */
+static const char *find_stopped(const struct play *play)
 {
-    const struct scenario *scenario = play->scenario;
-    struct evidence *evidence = play->evidence;
-    uint32_t first = 0;
-    evidence->began_ns = now_of(play);
-    evidence->phases =
-        arena_array(&evidence->arena, struct evidence_phase, scenario->phase_count + 1);
-    play_later(play, now_of(play), EVENT_SAMPLE, 0, 0);
-    for (uint32_t i = 0; i < scenario->phase_count && !play->stopped; i++) {
-        run_phase(play, i, first);
-        first += scenario->phases[i].fault_count;
+    for (uint32_t i = 0; i < play->cluster.node_count; i++)
+        if (!play_node_runs(play, i))
+            return play->scenario->cluster.region[i].name;
+    return NULL;
+}
+
+static void step(struct play *play, enum engine_input_kind kind, const char *heal_error)
+{
+    struct engine_input input = {
+        .kind = kind,
+        .now_ns = now_of(play),
+        .failed = play->evidence->harness != NULL,
+        .heal_error = heal_error,
+        .faults.all_run = find_stopped(play) == NULL,
+        .load = {.writes = play->evidence->history.write_count, .drained = play->under_way == 0}};
+    for (struct play_fault *fault = NULL; play_next_fault(play, &fault);)
+        input.faults.active += fault->active.lasts;
+    stop_if_measure(play->evidence, NULL, input.now_ns, &input.load);
+    if (engine_watches_replicas(&play->engine, input.now_ns))
+        input.replicas = play_replicas(play);
+    evidence_step_engine(play->evidence, &play->engine, &input, act, play);
+}
+
+/* Tells the engine when healing has succeeded or run out of time. A restart outlasts healing. */
+static void follow_healing(struct play *play)
+{
+    const char *stopped = find_stopped(play);
+    if (stopped == NULL && active_faults_next(&play->active, NULL) == NULL)
+        step(play, ENGINE_HEALED, NULL);
+    else if (now_of(play) - play->engine.healed_ns >= ENGINE_HEAL_NS)
+        step(play, ENGINE_HEALED,
+             stopped == NULL ? "faults are still being undone"
+                             : evidence_text(play->evidence, "%s is dead", stopped));
+}
+
+static void run_engine(struct play *play)
+{
+    struct engine *engine = &play->engine;
+    engine_init(engine, play->scenario, now_of(play));
+    for (uint64_t tick_ns = now_of(play); engine->stage != ENGINE_OVER; tick_ns += ENGINE_TICK_NS) {
+        while (engine_deadline(engine) < tick_ns) {
+            play_run(play, engine_deadline(engine));
+            step(play, ENGINE_DEADLINE, NULL);
+        }
+        play_run(play, tick_ns);
+        if (engine->healing)
+            follow_healing(play);
+        step(play, ENGINE_TICK, NULL);
     }
-    play->stopped = false;
 }
 
 /* ---- A run ---- */
@@ -313,12 +323,9 @@ void play_scenario(const struct scenario *scenario, const struct sim_replay *rep
     evidence->seed = replay->seed;
     open_cluster(play);
     play_load_init(play);
-    if (play_table_make(play)) {
-        run_phases(play);
-        play_end(play);
-    } else {
-        evidence->began_ns = evidence->ended_ns = now_of(play);
-    }
+    if (play_table_make(play))
+        run_engine(play);
+    play_end(play);
     outcome_judge(evidence, NULL, outcome);
     report_summarize(outcome);
     tell(play, outcome, ret);

@@ -12,7 +12,7 @@ bool play_client_blocked(struct play *play, uint8_t region_index, enum scenario_
             !active_fault_on_region(&fault->active, region_index) ||
             fault->active.spec->how == SCENARIO_RESET)
             continue;
-        fault->hits++;
+        play_hit(fault, true);
         *ret = (enum scenario_how)fault->active.spec->how;
         return true;
     }
@@ -56,7 +56,7 @@ enum api_error play_api_fault(struct play *play, uint8_t region_index, struct op
         if ((spec->given & THROTTLE_AIM) != 0) {
             send_with(spec, op);
         } else if (rng_unit(&play->cluster.sim.rng) < spec->share) {
-            fault->hits++;
+            play_hit(fault, true);
             return spec->verb == VERB_API_THROTTLE ? API_THROTTLED : error_named(spec->error);
         }
     }
@@ -68,6 +68,6 @@ void play_api_count_throttled(struct play *play, const struct op *op)
     for (uint32_t i = 0; op->throttle && i < op->throttle->fault_count; i++) {
         const struct throttle_fault *sent = &op->throttle->faults[i];
         for (uint32_t j = 0; sent->hit && j < play->fault_count; j++)
-            play->faults[j].hits += strcmp(play->faults[j].active.spec->id, sent->id) == 0;
+            play_hit(&play->faults[j], strcmp(play->faults[j].active.spec->id, sent->id) == 0);
     }
 }

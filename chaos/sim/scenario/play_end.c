@@ -4,7 +4,6 @@
  * have gone. */
 
 #include "chaos/sim/scenario/play_internal.h"
-#include "chaos/verdict/judge/measure.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -14,8 +13,7 @@
 #include "region/store/ledger_store.h"
 
 enum { LOOK_AT_ONCE = 64, LOOK_TRIES = 100 };
-#define SETTLE_NS (60 * second)
-#define GONE_NS (3 * second)  /* as chaos/run/stages.c has it */
+#define AGE_NS (60 * second)
 #define AGE_OFFSET_MS 7200000 /* twice the grace of tombstones */
 
 /* ---- Samples ---- */
@@ -32,7 +30,7 @@ static void sample_region(struct play *play, struct evidence_sample *sample, uin
                                          (int64_t)(SIM_CLOCK_EPOCH_MS + now_of(play) / ms)) *
                                         (int64_t)ms;
     sample->region[i].conflicts = region_counters(node->core).ledger_rows;
-    sample->region[i].leads = play_leads(play, i);
+    sample->region[i].leads = groups_count_led(&play->groups.members[i], NULL);
     for (uint32_t j = 0; table && j < play->data_count; j++) {
         struct replication_lag lag = {0};
         if (j == i ||
@@ -45,124 +43,23 @@ static void sample_region(struct play *play, struct evidence_sample *sample, uin
     }
 }
 
-static void guard(struct play *play)
-{
-    const struct scenario_expects *limits = &play->scenario->stop_if;
-    for (uint32_t i = 0; i < limits->count && !play->stopped; i++) {
-        const struct scenario_expect *limit = &limits->at[i];
-        struct measure_span span = {.to_ns = now_of(play)};
-        uint64_t window = limit->for_ns > second ? limit->for_ns : second;
-        span.from_ns = now_of(play) > window ? now_of(play) - window : 0;
-        double actual;
-        if (!scenario_metric_info(limit->metric)->live ||
-            !measure_live(play->evidence, limit, span, &actual) ||
-            !scenario_expect_holds(limit, actual)) {
-            play->since_ns[i] = 0;
-            continue;
-        }
-        if (play->since_ns[i] == 0)
-            play->since_ns[i] = now_of(play);
-        if (now_of(play) - play->since_ns[i] < limit->for_ns)
-            continue;
-        play->evidence->stopped = evidence_text(play->evidence, "stop_if %s", limit->text);
-        play->stopped = true;
-    }
-}
-
-/* Notes the leader gaps that have ended since the last sample. */
-static void note_leader_gaps(struct play *play)
-{
-    struct evidence *evidence = play->evidence;
-    uint64_t noted_ns =
-        evidence->sample_count == 0 ? 0 : evidence->samples[evidence->sample_count - 1].at_ns;
-    for (uint32_t node = 0; node < play->data_count; node++) {
-        const struct region *core = play->cluster.nodes[node].core;
-        for (uint32_t i = 0; core && i < region_group_count(core); i++) {
-            struct region_group group = region_group_at(core, i);
-            if (group.gap.to_ns >= noted_ns)
-                evidence_add_leader_gap(
-                    evidence, (struct evidence_leader_gap){group.table->name, group.gap.from_ns,
-                                                           .to_ns = group.gap.to_ns});
-        }
-    }
-}
-
 void play_sample(struct play *play)
 {
-    note_leader_gaps(play);
     struct evidence_sample *sample = evidence_sample(play->evidence, now_of(play));
-    for (uint32_t i = 0; i < play->cluster.node_count; i++)
+    groups_note_leaders(play_groups(play), now_of(play), &play->leaders_noted, play->evidence);
+    for (uint32_t i = 0; i < play->cluster.node_count; i++) {
+        groups_note_gaps(&play->statuses[i], &play->gaps_noted_ns[i], play->evidence);
         sample_region(play, sample, i);
-    uint64_t leaders = play_leaders(play);
-    for (uint8_t i = 0; i < play->cluster.node_count; i++)
-        if ((leaders & ~play->leaders) >> i & 1)
-            evidence_event(play->evidence, now_of(play), i, "leader", "leads %u partition%s",
-                           sample->region[i].leads, plural(sample->region[i].leads));
-    play->leaders = leaders;
-    if (play->running)
-        guard(play);
+    }
+    play->equal_looks = !play->strong && play_equal(play) ? play->equal_looks + 1 : 0;
 }
 
-/* ---- Settling ---- */
-
-/* Those that run and have no table: what is gone from all of them is gone for good. */
-static uint64_t without_table(const struct play *play)
-{
-    uint64_t gone = 0;
-    for (uint32_t i = 0; i < play->data_count; i++)
-        if (play_node_up(play, i) && !play_table(play, i))
-            gone |= UINT64_C(1) << i;
-    return gone;
-}
+/* ---- The last look ---- */
 
 static bool is_readable(const struct play *play, uint32_t node)
 {
     return play_node_up(play, node) && !(play->evidence->gone_regions >> node & 1);
 }
-
-/* A restart outlasts healing. A run on processes waits a minute for it, too. */
-static void await_restarts(struct play *play)
-{
-    uint64_t until = now_of(play) + SETTLE_NS;
-    for (uint8_t i = 0; i < play->cluster.node_count; i++) {
-        while (active_faults_dead(&play->active, i) && now_of(play) < until)
-            play_run(play, now_of(play) + 100 * ms);
-        if (active_faults_dead(&play->active, i) && play->evidence->harness == NULL)
-            play->evidence->harness =
-                evidence_text(play->evidence, "not all could be healed: %s is dead",
-                              play->scenario->cluster.region[i].name);
-    }
-}
-
-static void settle(struct play *play)
-{
-    struct evidence *evidence = play->evidence;
-    uint64_t from = now_of(play), all = (UINT64_C(1) << play->data_count) - 1;
-    bool equal = false, lost = false;
-    while (!equal && !lost && now_of(play) < from + SETTLE_NS) {
-        play_run(play, now_of(play) + 100 * ms);
-        equal = play_equal(play);
-        lost = without_table(play) == all && now_of(play) >= from + GONE_NS;
-    }
-    evidence->gone_regions = without_table(play);
-    for (uint8_t i = 0; i < play->data_count; i++)
-        if (evidence->gone_regions >> i & 1)
-            evidence_event(evidence, now_of(play), i, "note", "the table itself is gone");
-    if (equal)
-        evidence->converged_ns = now_of(play);
-    else if (!lost)
-        evidence_event(evidence, now_of(play), SCENARIO_REGION_NONE, "note",
-                       "the Regions did not become equal within a minute");
-    for (uint32_t i = 0; i < play->cluster.node_count; i++) {
-        if (play->cluster.nodes[i].core)
-            continue;
-        evidence->down_regions |= UINT64_C(1) << i;
-        evidence_lost(evidence, evidence_death_ns(evidence, (uint8_t)i, now_of(play)), (uint8_t)i,
-                      EVIDENCE_LOSS_DOWN, false);
-    }
-}
-
-/* ---- The last look ---- */
 
 static void look_at(struct play *play, uint8_t region_index, uint32_t key, uint32_t client)
 {
@@ -334,7 +231,7 @@ static uint64_t tombstones(struct play *play)
 
 static void age(struct play *play)
 {
-    uint64_t until = now_of(play) + SETTLE_NS;
+    uint64_t until = now_of(play) + AGE_NS;
     for (uint32_t i = 0; i < play->data_count; i++)
         play->cluster.nodes[i].clock.offset_ms = AGE_OFFSET_MS;
     while (tombstones(play) > 0 && now_of(play) < until)
@@ -348,15 +245,9 @@ static void age(struct play *play)
 
 /* ---- The end ---- */
 
-void play_end(struct play *play)
+static void read_all(struct play *play)
 {
     struct evidence *evidence = play->evidence;
-    play_load_stop(play);
-    while (play->under_way > 0)
-        play_run(play, now_of(play) + 20 * ms);
-    play_heal(play);
-    await_restarts(play);
-    settle(play);
     if (scenario_knows_items(play->scenario))
         look(play);
     for (uint32_t i = 0; !play->strong && i < play->data_count; i++)
@@ -365,5 +256,20 @@ void play_end(struct play *play)
     evidence->scans = scan(play, &evidence->scan_count);
     if (scenario_looks_for_zombies(play->scenario))
         age(play);
+}
+
+void play_end(struct play *play)
+{
+    struct evidence *evidence = play->evidence;
+    uint64_t down_set = 0;
+    if (evidence->harness == NULL)
+        read_all(play);
+    play_faults_close(play);
+    for (uint32_t i = 0; i < play->cluster.node_count; i++)
+        down_set |= (uint64_t)!play_node_runs(play, i) << i;
+    evidence_note_down(evidence, now_of(play), down_set);
     evidence->ended_ns = now_of(play);
+    if (evidence->phase_count == 0)
+        evidence->began_ns = evidence->ended_ns;
+    groups_note_open_gaps(play_groups(play), evidence);
 }

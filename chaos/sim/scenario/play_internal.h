@@ -2,15 +2,16 @@
 #ifndef SIM_SCENARIO_PLAY_INTERNAL_H
 #define SIM_SCENARIO_PLAY_INTERNAL_H
 
-/* play.c is a run's course; play_table.c makes the tables and says when all are equal; play_load.c
- * is the clients, play_request.c what they ask and are told; play_verbs.c the faults, play_links.c
- * what they do to messages; play_end.c what is looked at when all is over. */
+/* play.c connects the scenario's engine to a simulated cluster; play_table.c makes the tables and
+ * says when all are equal; play_load.c is the clients, play_request.c what they ask and are told;
+ * play_verbs.c the faults, play_links.c what they do to messages; play_end.c what is looked at when
+ * all is over. */
 
-#include "chaos/scenario/active_faults.h"
+#include "chaos/cluster/status/groups.h"
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/scenario/play.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/verdict/judge/evidence_course.h"
 #include "chaos/workload/draw.h"
 
 enum {
@@ -18,7 +19,6 @@ enum {
     EVENT_CLIENT,         /* closed loop: id begins its next */
     EVENT_SUBMIT,         /* id: a request reaches its Region, if that runs */
     EVENT_TIMEOUT,        /* id: a request's time is over; generation: its serial number */
-    EVENT_FAULT,          /* id begins */
     EVENT_FAULT_STEP,     /* id has something to do again */
     EVENT_FAULT_END,      /* id ends */
     EVENT_RELEASE,        /* the `down` of fault id is over; generation: the node */
@@ -63,7 +63,6 @@ struct play_fault {
     struct active_fault active;
     struct evidence_fault *record;
     uint8_t number; /* of the replay; 64: it always happens */
-    uint64_t hits;  /* what it was seen to strike */
     struct { /* with a correlation, a message's fate hangs on the last one's; sets of receivers */
         uint8_t begun, struck;
     } last[SCENARIO_REGIONS_MAX]; /* [from] */
@@ -108,11 +107,13 @@ struct play {
     struct play_way ways[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX];
 
     /* The course. */
-    uint64_t since_ns[SCENARIO_EXPECTS_MAX]; /* a limit of stop_if is broken; 0: it is not */
-    uint64_t leaders;
-    uint32_t equal_looks;
-    bool stopped;
-    struct op *asked; /* of the control plane; NULL: it has answered */
+    struct engine engine;
+    struct groups groups; /* these three are play_groups' */
+    struct region_status statuses[SCENARIO_REGIONS_MAX];
+    struct status_group status_groups[SCENARIO_REGIONS_MAX][TABLE_PARTITIONS_MAX];
+    uint64_t leaders_noted, gaps_noted_ns[SCENARIO_REGIONS_MAX];
+    uint32_t equal_looks; /* samples in a row in which eventual replicas were equal */
+    struct op *asked;     /* of the control plane; NULL: it has answered */
     struct arena asking_arena;
 };
 
@@ -124,8 +125,15 @@ static inline bool play_node_up(const struct play *play, uint32_t node)
 {
     return play->cluster.nodes[node].ready;
 }
+static inline bool play_node_runs(const struct play *play, uint32_t node)
+{
+    return play_node_up(play, node) && !active_faults_paused(&play->active, node);
+}
+static inline void play_hit(struct play_fault *fault, bool hit)
+{
+    active_fault_observe(&fault->active, SIGN_HIT, hit);
+}
 void play_later(struct play *play, uint64_t at_ns, int kind, uint64_t id, uint64_t generation);
-/* Runs until the time, unless the run was stopped. */
 void play_run(struct play *play, uint64_t until_ns);
 
 /* play_table.c */
@@ -133,15 +141,11 @@ void play_run(struct play *play, uint64_t until_ns);
 bool play_table_make(struct play *play);
 void play_table_replied(struct play *play, struct op *op);
 const struct table *play_table(const struct play *play, uint32_t node);
-/* Twice in a row: eventual replicas with nothing to send; strong members with all applied, and one
- * leader a group. */
-bool play_equal(struct play *play);
-/* How many groups the node leads. */
-uint32_t play_leads(const struct play *play, uint32_t node);
-bool play_led(const struct play *play);
-uint64_t play_leaders(const struct play *play);
-/* Who leads most groups; SCENARIO_REGION_NONE. */
-uint8_t play_leader(const struct play *play);
+/* Whether eventual replicas have as many items, and nothing to send. */
+bool play_equal(const struct play *play);
+/* Reads the consensus groups from the cores; valid until the next event. */
+const struct groups *play_groups(struct play *play);
+struct engine_replicas play_replicas(struct play *play);
 
 /* play_load.c */
 void play_load_init(struct play *play);
@@ -182,6 +186,8 @@ void play_fault_step(struct play *play, struct play_fault *fault);
 void play_fault_release(struct play *play, struct play_fault *fault, uint32_t node);
 void play_fault_end(struct play *play, struct play_fault *fault);
 void play_heal(struct play *play);
+/* Closes the records of the restarts and transfers that have outlasted the run. */
+void play_faults_close(struct play *play);
 bool play_sync_failed(void *context, uint32_t node);
 /* The answer that a fault of the API gives instead of the Region; API_OK: none does. */
 enum api_error play_api_fault(struct play *play, uint8_t region_index, struct op *op);
@@ -189,23 +195,19 @@ enum api_error play_api_fault(struct play *play, uint8_t region_index, struct op
 void play_api_count_throttled(struct play *play, const struct op *op);
 /* Whether clients reach a Region. SCENARIO_BLACKHOLE and SCENARIO_CUT: how not. */
 bool play_client_blocked(struct play *play, uint8_t region_index, enum scenario_how *ret);
-/* Why a fault can't be simulated; NULL: it can. */
-const char *play_verb_refusal(const struct scenario_fault *fault);
 /* A batch has come to the disk of a node, or is durable there. */
 void play_disk_used(void *context, uint32_t node, struct bytes batch, bool durable);
 
 /* play_settings.c */
 /* A dead or paused process takes no input, so call this again when it runs. */
 void play_settings_tell(struct play *play, uint32_t node);
-/* Records the effect of a zone.stop or metadata.stop that is about to end. */
-void play_settings_note_stop(struct play *play, struct play_fault *fault);
+/* Describes the effect of a zone.stop or metadata.stop that is about to end. */
+void play_settings_print_stop(struct play *play, const struct play_fault *fault, struct buf *to);
 
 /* play_links.c */
 struct sim_travel play_travel(void *context, uint32_t from, uint32_t to, size_t len);
 /* What the active faults come to: cuts and holes are made and undone. */
 void play_links_apply(struct play *play);
-/* Counts the connections that this one, which is active, keeps down. */
-void play_links_strike(struct play *play, struct play_fault *fault);
 
 /* play_end.c */
 void play_sample(struct play *play);

@@ -21,15 +21,6 @@ void play_links_apply(struct play *play)
     }
 }
 
-void play_links_strike(struct play *play, struct play_fault *fault)
-{
-    for (uint32_t from = 0; from < play->cluster.node_count; from++)
-        for (uint32_t to = 0; to < play->cluster.node_count; to++)
-            fault->hits += active_fault_on_link(&fault->active, from, to) &&
-                           play->ways[from][to].wanted.cut && play_node_up(play, from) &&
-                           play_node_up(play, to);
-}
-
 /* ---- Messages ---- */
 
 /* What swallows or throttles is kept together for all faults: each of them has struck. */
@@ -41,7 +32,7 @@ static void strike_all(struct play *play, uint32_t from, uint32_t to, bool hole)
                         fault->active.spec->verb == VERB_PARTITION;
         if (active_fault_on_link(&fault->active, from, to) &&
             (hole ? swallows : fault->active.spec->verb == VERB_LINK_BANDWIDTH))
-            fault->hits++;
+            play_hit(fault, true);
     }
 }
 
@@ -68,7 +59,8 @@ static uint64_t struck_ns(struct play *play, enum scenario_verb verb, uint32_t f
         if (fault->active.spec->verb != verb || !active_fault_on_link(&fault->active, from, to) ||
             !strikes(play, fault, from, to))
             continue;
-        fault->hits++;
+        play_hit(fault, true);
+        active_fault_observe(&fault->active, SIGN_DETECTED, verb == VERB_LINK_CORRUPT);
         uint64_t ns = verb == VERB_LINK_REORDER ? fault->active.spec->delay_ns : 1;
         longest = ns > longest ? ns : longest;
     }
@@ -83,7 +75,7 @@ static uint64_t extra_delay(struct play *play, uint32_t from, uint32_t to)
         bool delays = spec->verb == VERB_LINK_DELAY || spec->verb == VERB_LINK_JITTER;
         if (!delays || !active_fault_on_link(&fault->active, from, to))
             continue;
-        fault->hits++;
+        play_hit(fault, true);
         sum += delay_draw(&play->cluster.sim.rng, (enum delay_distribution)spec->distribution,
                           spec->verb == VERB_LINK_DELAY ? spec->delay_ns : 0, spec->jitter_ns);
     }

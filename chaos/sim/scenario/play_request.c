@@ -280,14 +280,14 @@ void play_request_submit(struct play *play, uint32_t index)
 {
     struct play_request *request = play->requests[index];
     enum scenario_how how;
+    if (!play_node_up(play, request->region_index)) {
+        refuse(play, index, HISTORY_REASON_REFUSED, true);
+        return;
+    }
     if (play_client_blocked(play, request->region_index, &how)) {
         if (how != SCENARIO_BLACKHOLE)
             refuse(play, index, HISTORY_REASON_REFUSED, true);
         return; /* sent, and never answered */
-    }
-    if (!play_node_up(play, request->region_index)) {
-        refuse(play, index, HISTORY_REASON_REFUSED, true);
-        return;
     }
     if (sim_cluster_paused(&play->cluster, request->region_index)) { /* it waits in the kernel */
         play_later(play, now_of(play) + 10 * ms, EVENT_SUBMIT, index, request->serial);

@@ -2,7 +2,6 @@
 /* Tells simulated Regions their read delays, and which of their zones are stopped. */
 
 #include "chaos/sim/scenario/play_internal.h"
-#include "conflict/base/alloc.h"
 #include "region/core/router.h"
 
 static void tell_read_delay(struct play *play, uint32_t node)
@@ -14,7 +13,6 @@ static void tell_read_delay(struct play *play, uint32_t node)
     if (by != NULL) {
         in.ms = by->spec->delay_ns / ms;
         in.percent = scenario_fault_percent(by->spec);
-        container_of(by, struct play_fault, active)->hits++;
     }
     play->read_delays[node] = by;
     sim_cluster_input(&play->cluster, node, &in);
@@ -26,9 +24,6 @@ static void tell_zones(struct play *play, uint32_t node)
                               .stopped = active_faults_stopped(&play->active, node)};
     if (in.stopped != region_stopped(play->cluster.nodes[node].core))
         sim_cluster_input(&play->cluster, node, &in);
-    for (struct play_fault *fault = NULL; play_next_fault(play, &fault);)
-        fault->hits += active_fault_on_region(&fault->active, node) &&
-                       scenario_verb_has(fault->active.spec->verb, VERB_STOPS_PART);
 }
 
 void play_settings_tell(struct play *play, uint32_t node)
@@ -39,21 +34,18 @@ void play_settings_tell(struct play *play, uint32_t node)
     tell_zones(play, node);
 }
 
-void play_settings_note_stop(struct play *play, struct play_fault *fault)
+void play_settings_print_stop(struct play *play, const struct play_fault *fault, struct buf *to)
 {
-    struct buf text cleanup(buf_deinit) = {0};
     uint32_t regions = fault->active.regions, part = active_fault_part(&fault->active);
     for (uint32_t left = regions; left != 0; left &= left - 1) {
         uint8_t node = (uint8_t)__builtin_ctz(left);
         const struct region *core = play->cluster.nodes[node].core;
         if (__builtin_popcount(regions) > 1)
-            buf_printf(&text, "%sin %s, ", left == regions ? "" : "; ",
+            buf_printf(to, "%sin %s, ", left == regions ? "" : "; ",
                        scenario_region_name(&play->scenario->cluster, node));
         if (core && region_stopped(core) >> part & 1)
-            region_describe_stop(core, part, now_of(play), &text);
+            region_describe_stop(core, part, now_of(play), to);
         else
-            buf_append_text(&text, "its effect is unknown");
+            buf_append_text(to, "its effect is unknown");
     }
-    fault->record->scope = zone_part_name(part);
-    fault->record->evidence = evidence_text(play->evidence, "%s", buf_text(&text));
 }

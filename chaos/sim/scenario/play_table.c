@@ -75,14 +75,13 @@ bool play_table_make(struct play *play)
         bool made = !play->asked;
         for (uint32_t i = 0; i < play->data_count; i++)
             made = made && made_at(play, i);
-        if (made && (play->data_count == 1 || play_equal(play)))
+        if (made)
             return true;
         if (!play->asked && play_node_up(play, 0))
             ask_next(play);
         play_run(play, now_of(play) + 50 * ms);
     }
-    play->evidence->harness =
-        evidence_text(play->evidence, "the table could not be made within a minute");
+    evidence_fail(play->evidence, now_of(play), "the table could not be made within a minute");
     return false;
 }
 
@@ -106,7 +105,7 @@ static bool nothing_to_send(const struct play *play, uint32_t node)
     return true;
 }
 
-static bool eventual_equal(const struct play *play)
+bool play_equal(const struct play *play)
 {
     if (!play_table(play, 0))
         return false;
@@ -116,87 +115,54 @@ static bool eventual_equal(const struct play *play)
     return true;
 }
 
-static uint64_t last_of(const struct play *play, uint32_t partition)
+/* Gives a group the form that it has in a real Region's status. */
+static struct status_group describe_group(struct region_group group)
 {
-    uint64_t last = 0;
-    for (uint32_t node = 0; node < play->cluster.node_count; node++) {
-        const struct region *core = play->cluster.nodes[node].core;
-        for (uint32_t i = 0; i < region_group_count(core); i++) {
-            struct region_group group = region_group_at(core, i);
-            if (group.partition == partition && group.last > last)
-                last = group.last;
-        }
+    struct status_group shown = {.id = group.table->name,
+                                 .table = group.table->name,
+                                 .partition = group.partition,
+                                 .last = group.last,
+                                 .applied = group.stored,
+                                 .gap_from_ns = group.gap.from_ns,
+                                 .gap_to_ns = group.gap.to_ns,
+                                 .leaderless_since_ns = group.leaderless_since,
+                                 .full = group.standing == CONSENSUS_FULL,
+                                 .has_leader = group.leader != 0,
+                                 .leads = group.leads,
+                                 .serving = group.serving,
+                                 .witness = group.witness};
+    for (uint32_t i = 0; i < CONSENSUS_MEMBERS; i++)
+        shown.member_id_set |= UINT64_C(1) << group.members[i];
+    return shown;
+}
+
+const struct groups *play_groups(struct play *play)
+{
+    play->groups = (struct groups){.scenario = play->scenario, .count = play->cluster.node_count};
+    for (uint32_t i = 0; i < play->cluster.node_count; i++) {
+        const struct sim_node *node = &play->cluster.nodes[i];
+        struct region_status *status = &play->statuses[i];
+        status->groups.at = play->status_groups[i];
+        status->groups.count = node->core ? region_group_count(node->core) : 0;
+        check(status->groups.count <= TABLE_PARTITIONS_MAX);
+        for (uint32_t j = 0; j < status->groups.count; j++)
+            status->groups.at[j] = describe_group(region_group_at(node->core, j));
+        play->groups.members[i] = (struct groups_member){status, node->region, node->witness_only,
+                                                         play_node_runs(play, i)};
     }
-    return last;
+    return &play->groups;
 }
 
-static bool strong_equal(const struct play *play)
+struct engine_replicas play_replicas(struct play *play)
 {
-    for (uint32_t node = 0; node < play->cluster.node_count; node++) {
-        if (!play_node_up(play, node) || sim_cluster_paused(&play->cluster, node))
-            return false;
+    const struct groups *groups = play_groups(play);
+    struct engine_replicas replicas = {
+        .as_of_ns = now_of(play), .caught_up = groups_caught_up(groups), .led = groups_led(groups)};
+    replicas.converged =
+        replicas.caught_up && replicas.led && (play->strong || play->equal_looks >= 2);
+    for (uint32_t i = 0; i < play->data_count; i++) {
+        replicas.running |= (uint64_t)play_node_runs(play, i) << i;
+        replicas.gone |= (uint64_t)(play_node_runs(play, i) && !play_table(play, i)) << i;
     }
-    for (uint32_t node = 0; node < play->cluster.node_count; node++) {
-        const struct sim_node *at = &play->cluster.nodes[node];
-        if (at->queue_len > 0 ||
-            region_group_count(at->core) != play->cluster.config.partitions_per_table)
-            return false;
-        for (uint32_t i = 0; i < region_group_count(at->core); i++) {
-            struct region_group group = region_group_at(at->core, i);
-            bool data = node < play->data_count;
-            if (group.standing != CONSENSUS_FULL || group.leader == 0 ||
-                (data && group.applied != last_of(play, group.partition)))
-                return false;
-        }
-    }
-    return play_led(play);
-}
-
-bool play_equal(struct play *play)
-{
-    bool equal = play->strong ? strong_equal(play) : eventual_equal(play);
-    play->equal_looks = equal ? play->equal_looks + 1 : 0;
-    return play->equal_looks >= 2;
-}
-
-/* ---- Leaders ---- */
-
-uint32_t play_leads(const struct play *play, uint32_t node)
-{
-    const struct region *core = play->cluster.nodes[node].core;
-    uint32_t count = 0;
-    for (uint32_t i = 0; core && i < region_group_count(core); i++)
-        count += region_group_at(core, i).leads;
-    return count;
-}
-
-bool play_led(const struct play *play)
-{
-    uint32_t leaders = 0;
-    for (uint32_t node = 0; node < play->cluster.node_count; node++)
-        leaders += play_leads(play, node);
-    return leaders == play->cluster.config.partitions_per_table;
-}
-
-uint64_t play_leaders(const struct play *play)
-{
-    uint64_t leaders = 0;
-    for (uint32_t node = 0; node < play->cluster.node_count; node++)
-        if (play_leads(play, node) > 0)
-            leaders |= UINT64_C(1) << node;
-    return leaders;
-}
-
-uint8_t play_leader(const struct play *play)
-{
-    uint8_t best = SCENARIO_REGION_NONE;
-    uint32_t most = 0;
-    for (uint32_t node = 0; node < play->cluster.node_count; node++) {
-        uint32_t count = play_leads(play, node);
-        if (count > most) {
-            most = count;
-            best = (uint8_t)node;
-        }
-    }
-    return best;
+    return replicas;
 }

@@ -1,10 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Carries out a scenario's faults in the simulator. chaos/scenario/active_faults.h says what they
  * want together, and this file makes the nodes match that whenever a fault begins, steps or ends.
- * As on processes, a fault that lasts must have met something by its end, or it had no effect. */
+ * It also reports the signs of each fault's effect. */
 
 #include "chaos/sim/scenario/play_internal.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 
 /* A paused process is paused for so long at a time, as nobody knows yet when it will go on. */
 #define PAUSE_NS UINT64_C(20000000)
@@ -77,24 +78,24 @@ static void start(struct play *play, uint32_t node)
 static void hold(struct play *play, struct play_fault *fault, uint32_t node)
 {
     active_faults_hold(&play->active, &fault->active, node);
+    active_fault_observe(&fault->active, SIGN_STOPPED, true);
     if (fault->active.spec->down_ns > 0)
         schedule(play, fault, fault->active.spec->down_ns, EVENT_RELEASE, node);
 }
 
-void play_fault_release(struct play *play, struct play_fault *fault, uint32_t node)
+/* Lets the node run again, unless another fault holds it. False: this fault did not hold it. */
+static bool release(struct play *play, struct play_fault *fault, uint32_t node)
 {
     if (!active_fault_release(&fault->active, node))
-        return;
+        return false;
     if (scenario_verb_has(fault->active.spec->verb, VERB_KILLS))
         start(play, node);
     else if (!active_faults_paused(&play->active, node))
         play->cluster.nodes[node].resume_ns = now_of(play);
-    play_settings_tell(play, node);
-    if (!fault->active.lasts && fault->active.held == 0)
-        active_fault_remove(&fault->active);
+    return true;
 }
 
-static bool kill_nodes(struct play *play, struct play_fault *fault)
+static const char *kill_nodes(struct play *play, struct play_fault *fault)
 {
     bool wipes = fault->active.spec->verb == VERB_DISK_WIPE;
     for (uint32_t node = 0; next_node(fault, &node); node++) {
@@ -104,15 +105,16 @@ static bool kill_nodes(struct play *play, struct play_fault *fault)
         hold(play, fault, node);
         if (!wipes)
             continue;
+        play_hit(fault, true);
         sim_cluster_lose_disk(&play->cluster, node);
         evidence_lost(play->evidence, now_of(play), (uint8_t)node, EVIDENCE_LOSS_WIPED, false);
     }
     active_fault_narrow(&fault->active);
-    return fault->active.held != 0;
+    return fault->active.held != 0 ? NULL : "it is dead already";
 }
 
 /* A pause goes on with the processes that it found at first; each hiccup finds its own. */
-static bool pause_nodes(struct play *play, struct play_fault *fault)
+static const char *pause_nodes(struct play *play, struct play_fault *fault)
 {
     bool hiccups = fault->active.spec->verb == VERB_PROCESS_HICCUP;
     uint64_t until_ns = now_of(play) + (hiccups ? fault->active.spec->down_ns : PAUSE_NS + 1);
@@ -125,7 +127,7 @@ static bool pause_nodes(struct play *play, struct play_fault *fault)
     }
     if (fault->active.steps == 1)
         active_fault_narrow(&fault->active);
-    return fault->active.held != 0;
+    return fault->active.held != 0 ? NULL : "it does not run";
 }
 
 /* ---- Disks and clocks ---- */
@@ -138,7 +140,7 @@ bool play_sync_failed(void *context, uint32_t node)
             !active_fault_on_region(&fault->active, node) ||
             rng_unit(&play->cluster.sim.rng) >= fault->active.spec->share)
             continue;
-        fault->hits++;
+        play_hit(fault, true);
         kill(play, node, true);
         return true;
     }
@@ -151,7 +153,8 @@ void play_disk_used(void *context, uint32_t node, struct bytes batch, bool durab
     struct play *play = context;
     for (struct play_fault *fault = NULL; play_next_fault(play, &fault);)
         if (active_fault_on_region(&fault->active, node))
-            fault->hits += fault->active.spec->verb == (durable ? VERB_DISK_SLOW : VERB_DISK_FULL);
+            play_hit(fault,
+                     fault->active.spec->verb == (durable ? VERB_DISK_SLOW : VERB_DISK_FULL));
 }
 
 static void node_apply(struct play *play, uint32_t node)
@@ -177,125 +180,196 @@ static void node_apply(struct play *play, uint32_t node)
     play_settings_tell(play, node);
 }
 
-static void apply(struct play *play)
+/* ---- Signs of a state that lasts, on one node with a process ---- */
+
+/* A cut resets the sender's connections or refuses its new ones, even if the receiver is dead. */
+static void observe_cut(struct play *play, struct play_fault *fault, uint32_t node)
 {
-    for (uint32_t i = 0; i < play->cluster.node_count; i++)
-        node_apply(play, i);
-    play_links_apply(play);
+    for (uint32_t to = 0; to < play->cluster.node_count; to++)
+        play_hit(fault,
+                 active_fault_on_link(&fault->active, node, to) && play->ways[node][to].wanted.cut);
+}
+
+static void observe_setting(struct play *play, struct play_fault *fault, uint32_t node)
+{
+    bool applies = scenario_verb_has(fault->active.spec->verb, VERB_STOPS_PART) ||
+                   play->read_delays[node] == &fault->active ||
+                   active_faults_moves_clock(&play->active, &fault->active, node);
+    active_fault_observe(&fault->active, SIGN_CONFIRMED,
+                         applies && !active_faults_paused(&play->active, node));
 }
 
 /* ---- The other verbs ---- */
 
-/* From the leader of most groups to the next that runs, or to the one that is named. */
-static bool transfer(struct play *play, struct play_fault *fault)
+/* Asks the fault's Regions to hand over the groups that they still lead. */
+static const char *transfer(struct play *play, struct play_fault *fault)
 {
-    uint8_t leader = play_leader(play), to = fault->active.spec->to;
-    for (uint8_t i = 1; to == SCENARIO_REGION_NONE && i < play->data_count; i++)
-        if (leader < play->data_count && play_node_up(play, (leader + i) % play->data_count))
-            to = (uint8_t)((leader + i) % play->data_count);
-    if (leader >= play->cluster.node_count || to >= play->data_count)
-        return false;
-    fault->active.regions = (uint8_t)(1u << leader | 1u << to);
-    struct region_input in = {.kind = REGION_TRANSFER, .peer = play->cluster.nodes[to].region};
-    for (uint32_t i = 0; i < play->cluster.node_count; i++)
-        if (i != to && play_node_up(play, i))
-            sim_cluster_input(&play->cluster, i, &in);
-    return true;
+    struct region_input in = {.kind = REGION_TRANSFER,
+                              .peer = play->cluster.nodes[fault->active.heir].region};
+    uint64_t leader_set = groups_leader_set(play_groups(play));
+    bool asked = false;
+    for (uint32_t node = 0; next_node(fault, &node); node++) {
+        if (!play_node_runs(play, node) || !(leader_set >> node & 1))
+            continue;
+        asked = true;
+        sim_cluster_input(&play->cluster, node, &in);
+    }
+    play_hit(fault, asked);
+    active_fault_observe(&fault->active, SIGN_CONFIRMED, !asked);
+    return NULL;
 }
 
-static bool end_others(struct play *play, struct play_fault *fault)
+static const char *end_others(struct play *play, struct play_fault *fault)
 {
-    bool any = false;
     for (uint32_t i = 0; i < play->fault_count; i++) {
         if (!active_fault_ends(&fault->active, &play->faults[i].active))
             continue;
-        any = true;
+        if (fault->active.spec->verb == VERB_UNDO)
+            fault->active.regions = play->faults[i].active.regions;
+        active_fault_observe(&fault->active, SIGN_ENDED, true);
         play_fault_end(play, &play->faults[i]);
     }
-    return any;
+    return NULL;
 }
 
-static bool start_nodes(struct play *play, struct play_fault *fault)
+static const char *resume_nodes(struct play *play, struct play_fault *fault)
 {
-    bool any_dead = false;
+    end_others(play, fault);
+    active_fault_observe(&fault->active, SIGN_RUNNING, true);
+    return fault->active.signs & SIGN_ENDED ? NULL : "it is not paused";
+}
+
+static const char *start_nodes(struct play *play, struct play_fault *fault)
+{
+    bool any_dead = false, all_run = true;
     for (uint32_t node = 0; next_node(fault, &node); node++)
         any_dead |= !play->cluster.nodes[node].core;
     if (!any_dead)
-        return false;
+        return "it runs already";
     end_others(play, fault);
-    for (uint32_t node = 0; next_node(fault, &node); node++)
+    for (uint32_t node = 0; next_node(fault, &node); node++) {
         start(play, node);
-    return true;
+        all_run &= play->cluster.nodes[node].core && !active_faults_paused(&play->active, node);
+    }
+    active_fault_observe(&fault->active, SIGN_RUNNING, all_run);
+    return NULL;
 }
 
-static bool reset_links(struct play *play, struct play_fault *fault)
+static const char *reset_links(struct play *play, struct play_fault *fault)
 {
-    for (uint32_t i = 0; i < play->cluster.node_count; i++)
-        for (uint32_t j = 0; j < play->cluster.node_count; j++)
-            if (fault->active.pairs[i] >> j & 1)
-                sim_cluster_reset(&play->cluster, i, j);
-    return true;
+    for (uint32_t i = 0; i < play->cluster.node_count; i++) {
+        for (uint32_t j = 0; j < play->cluster.node_count; j++) {
+            if (!(fault->active.pairs[i] >> j & 1))
+                continue;
+            play_hit(fault, play->cluster.streams[i][j].up || play->cluster.group_streams[i][j].up);
+            sim_cluster_reset(&play->cluster, i, j);
+        }
+    }
+    return NULL;
 }
 
-static bool block_clients(struct play *play, struct play_fault *fault)
+/* Resets the connections that clients keep open. play_api.c blocks their later requests. */
+static const char *block_clients(struct play *play, struct play_fault *fault)
 {
-    if (fault->active.spec->how == SCENARIO_CUT || fault->active.spec->how == SCENARIO_RESET)
-        play_requests_cut(play, (uint8_t)fault->active.regions);
-    return true;
+    if (fault->active.spec->how != SCENARIO_CUT && fault->active.spec->how != SCENARIO_RESET)
+        return NULL;
+    for (uint32_t node = 0; next_node(fault, &node); node++)
+        play_hit(fault, play_node_up(play, node) && play->running);
+    play_requests_cut(play, (uint8_t)fault->active.regions);
+    return NULL;
 }
 
-static bool heal_all(struct play *play, struct play_fault *fault)
+static const char *heal_all(struct play *play, struct play_fault *fault)
 {
-    (void)fault;
+    active_fault_end(&fault->active);
     play_heal(play);
-    return true;
+    return NULL;
 }
 
-#define NO_FILES "a simulated disk holds rows, and no files or blocks to damage"
-#define NO_STORE "a simulated Region has no PostgreSQL server"
-
-/* A verb without a row acts only through the wanted state, or on each message or request. */
-static const struct {
-    /* At the beginning and at each step. False: it hit nothing. */
-    bool (*perform)(struct play *play, struct play_fault *fault);
+struct play_verb {
+    /* Acts at the fault's beginning and at each step. Returns NULL, or why it cannot begin. */
+    const char *(*act)(struct play *play, struct play_fault *fault);
+    /* Reports the signs of a verb that acts through the wanted state. */
+    void (*observe)(struct play *play, struct play_fault *fault, uint32_t node);
     const char *refusal;
-} verbs[SCENARIO_VERB_COUNT] = {
-    [VERB_LINK_RESET] = {.perform = reset_links},
-    [VERB_CLIENT_BLOCK] = {.perform = block_clients},
-    [VERB_PROCESS_KILL] = {.perform = kill_nodes},
-    [VERB_PROCESS_START] = {.perform = start_nodes},
-    [VERB_PROCESS_RESTART] = {.perform = kill_nodes},
-    [VERB_PROCESS_RESTART_LOOP] = {.perform = kill_nodes},
-    [VERB_PROCESS_PAUSE] = {.perform = pause_nodes},
-    [VERB_PROCESS_HICCUP] = {.perform = pause_nodes},
-    [VERB_PROCESS_RESUME] = {.perform = end_others},
-    [VERB_CLOCK_RESET] = {.perform = end_others},
-    [VERB_DISK_IO_ERROR] = {.refusal = NO_FILES},
-    [VERB_DISK_BITFLIP] = {.refusal = NO_FILES},
-    [VERB_ZONE_WIPE] = {.refusal = NO_FILES},
-    [VERB_DISK_TRUNCATE] = {.refusal = NO_FILES},
-    [VERB_DISK_TORN_WRITE] = {.refusal = NO_FILES},
-    [VERB_DISK_WIPE] = {.perform = kill_nodes},
-    [VERB_LEADER_KILL] = {.perform = kill_nodes},
-    [VERB_LEADER_TRANSFER] = {.perform = transfer},
-    [VERB_INDEX_DELAY] = {.refusal = "the table of a simulated workload has no index"},
-    [VERB_STREAM_SPLIT] = {.refusal = "nobody reads a stream of the table of a simulated workload"},
-    [VERB_RANGE_SPLIT] = {.refusal = "the ranges of a simulated table split only by themselves"},
-    [VERB_TRANSACTION_HOLD] = {.refusal = "a simulated workload makes no transactions"},
-    [VERB_TTL_DELAY] = {.refusal = "the table of a simulated workload has no TTL"},
-    [VERB_STORE_CUT] = {.refusal = NO_STORE},
-    [VERB_STORE_SLOW] = {.refusal = NO_STORE},
-    [VERB_STORE_KILL_PRIMARY] = {.refusal = NO_STORE},
-    [VERB_STORE_HANG] = {.refusal = NO_STORE},
-    [VERB_SERVICE_KILL] = {.refusal = "a simulated cluster runs no service"},
-    [VERB_ROUTE_OFF] = {.refusal = "a simulated cluster runs no service"},
-    [VERB_ROUTE_ON] = {.refusal = "a simulated cluster runs no service"},
-    [VERB_KMS_DISABLE] = {.refusal = "a simulated cluster has no KMS"},
-    [VERB_KINESIS_DUPLICATE] = {.refusal = "a simulated cluster has no Kinesis"},
-    [VERB_REQUEST] = {.refusal = "a simulated cluster has no front door"},
-    [VERB_UNDO] = {.perform = end_others},
-    [VERB_HEAL_ALL] = {.perform = heal_all},
 };
+
+#define ACT(function) .act = function
+#define MATCH(observer) .observe = observer
+#define INTERCEPT .act = NULL /* each message, request or batch looks the fault up, and hits it */
+#define REFUSE(reason) .refusal = reason
+#define NO_FILES REFUSE("a simulated disk holds rows, and no files or blocks to damage")
+#define NO_STORE REFUSE("a simulated Region has no PostgreSQL server")
+#define NO_SERVICE REFUSE("a simulated cluster runs no service")
+
+#define PLAY_VERB_MAP(VERB)                                                                        \
+    VERB(LINK_CUT, MATCH(observe_cut))                                                             \
+    VERB(LINK_FLAP, MATCH(observe_cut))                                                            \
+    VERB(PARTITION, MATCH(observe_cut))                                                            \
+    VERB(LINK_RESET, ACT(reset_links))                                                             \
+    VERB(LINK_BLACKHOLE, INTERCEPT)                                                                \
+    VERB(LINK_DELAY, INTERCEPT)                                                                    \
+    VERB(LINK_JITTER, INTERCEPT)                                                                   \
+    VERB(LINK_BANDWIDTH, INTERCEPT)                                                                \
+    VERB(LINK_LOSS, INTERCEPT)                                                                     \
+    VERB(LINK_DUPLICATE, INTERCEPT)                                                                \
+    VERB(LINK_CORRUPT, INTERCEPT)                                                                  \
+    VERB(LINK_REORDER, INTERCEPT)                                                                  \
+    VERB(REPLICATION_PAUSE, INTERCEPT)                                                             \
+    VERB(DISK_FULL, INTERCEPT)                                                                     \
+    VERB(DISK_SLOW, INTERCEPT)                                                                     \
+    VERB(DISK_FSYNC_ERROR, INTERCEPT)                                                              \
+    VERB(API_ERROR, INTERCEPT)                                                                     \
+    VERB(API_THROTTLE, INTERCEPT)                                                                  \
+    VERB(CLIENT_BLOCK, ACT(block_clients))                                                         \
+    VERB(PROCESS_KILL, ACT(kill_nodes))                                                            \
+    VERB(PROCESS_RESTART, ACT(kill_nodes))                                                         \
+    VERB(PROCESS_RESTART_LOOP, ACT(kill_nodes))                                                    \
+    VERB(DISK_WIPE, ACT(kill_nodes))                                                               \
+    VERB(LEADER_KILL, ACT(kill_nodes))                                                             \
+    VERB(PROCESS_START, ACT(start_nodes))                                                          \
+    VERB(PROCESS_PAUSE, ACT(pause_nodes))                                                          \
+    VERB(PROCESS_HICCUP, ACT(pause_nodes))                                                         \
+    VERB(PROCESS_RESUME, ACT(resume_nodes))                                                        \
+    VERB(LEADER_TRANSFER, ACT(transfer))                                                           \
+    VERB(CLOCK_OFFSET, MATCH(observe_setting))                                                     \
+    VERB(CLOCK_RATE, MATCH(observe_setting))                                                       \
+    VERB(CLOCK_STEP, MATCH(observe_setting))                                                       \
+    VERB(CLOCK_STROBE, MATCH(observe_setting))                                                     \
+    VERB(READ_DELAY, MATCH(observe_setting))                                                       \
+    VERB(ZONE_STOP, MATCH(observe_setting))                                                        \
+    VERB(METADATA_STOP, MATCH(observe_setting))                                                    \
+    VERB(CLOCK_RESET, ACT(end_others))                                                             \
+    VERB(UNDO, ACT(end_others))                                                                    \
+    VERB(HEAL_ALL, ACT(heal_all))                                                                  \
+    VERB(DISK_IO_ERROR, NO_FILES)                                                                  \
+    VERB(DISK_BITFLIP, NO_FILES)                                                                   \
+    VERB(DISK_TRUNCATE, NO_FILES)                                                                  \
+    VERB(DISK_TORN_WRITE, NO_FILES)                                                                \
+    VERB(ZONE_WIPE, NO_FILES)                                                                      \
+    VERB(STORE_CUT, NO_STORE)                                                                      \
+    VERB(STORE_SLOW, NO_STORE)                                                                     \
+    VERB(STORE_KILL_PRIMARY, NO_STORE)                                                             \
+    VERB(STORE_HANG, NO_STORE)                                                                     \
+    VERB(SERVICE_KILL, NO_SERVICE)                                                                 \
+    VERB(ROUTE_OFF, NO_SERVICE)                                                                    \
+    VERB(ROUTE_ON, NO_SERVICE)                                                                     \
+    VERB(INDEX_DELAY, REFUSE("the table of a simulated workload has no index"))                    \
+    VERB(STREAM_SPLIT, REFUSE("nobody reads a stream of the table of a simulated workload"))       \
+    VERB(RANGE_SPLIT, REFUSE("the ranges of a simulated table split only by themselves"))          \
+    VERB(TRANSACTION_HOLD, REFUSE("a simulated workload makes no transactions"))                   \
+    VERB(TTL_DELAY, REFUSE("the table of a simulated workload has no TTL"))                        \
+    VERB(KMS_DISABLE, REFUSE("a simulated cluster has no KMS"))                                    \
+    VERB(KINESIS_DUPLICATE, REFUSE("a simulated cluster has no Kinesis"))                          \
+    VERB(REQUEST, REFUSE("a simulated cluster has no front door"))
+
+#define ROW_NAME(name, how) ROW_##name,
+enum { PLAY_VERB_MAP(ROW_NAME) ROW_COUNT };
+_Static_assert((int)ROW_COUNT == SCENARIO_VERB_COUNT,
+               "each verb needs an action or a refusal in PLAY_VERB_MAP");
+
+#define ROW(name, how) [VERB_##name] = {how},
+static const struct play_verb verbs[] = {PLAY_VERB_MAP(ROW)};
 
 const char *play_verb_refusal(const struct scenario_fault *fault)
 {
@@ -308,21 +382,24 @@ const char *play_verb_refusal(const struct scenario_fault *fault)
 
 /* ---- The course of a fault ---- */
 
-static bool perform(struct play *play, struct play_fault *fault)
+/* Makes the cluster match the active faults, and observes those that have met a process. */
+static void apply(struct play *play)
 {
-    enum scenario_verb verb = fault->active.spec->verb;
-    return verbs[verb].perform == NULL || verbs[verb].perform(play, fault);
+    for (uint32_t i = 0; i < play->cluster.node_count; i++)
+        node_apply(play, i);
+    play_links_apply(play);
+    for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
+        const struct play_verb *verb = &verbs[fault->active.spec->verb];
+        for (uint32_t node = 0; verb->observe != NULL && next_node(fault, &node); node++)
+            if (play->cluster.nodes[node].core)
+                verb->observe(play, fault, node);
+    }
 }
 
-/* Counts what lasts: connections that are down, and clocks that somebody reads. Hits of messages
- * and requests are counted where they are drawn. */
-static void count_hits(struct play *play, struct play_fault *fault)
+static const char *act(struct play *play, struct play_fault *fault)
 {
-    enum scenario_verb verb = fault->active.spec->verb;
-    if (verb == VERB_LINK_CUT || verb == VERB_LINK_FLAP || verb == VERB_PARTITION)
-        play_links_strike(play, fault);
-    for (uint32_t node = 0; next_node(fault, &node); node++)
-        fault->hits += scenario_verb_target(verb) == TARGET_CLOCK && play_node_up(play, node);
+    const struct play_verb *verb = &verbs[fault->active.spec->verb];
+    return verb->act != NULL ? verb->act(play, fault) : NULL;
 }
 
 /* A hiccup takes one step in each period, since EVENT_RELEASE ends its `down`. */
@@ -337,110 +414,129 @@ static void schedule_step(struct play *play, const struct play_fault *fault)
         schedule(play, fault, step_ns, EVENT_FAULT_STEP, 0);
 }
 
-/* A restart stays among the active faults until its `down` is over. */
-static void finish(struct play *play, struct play_fault *fault)
+static void close_record(struct play *play, struct play_fault *fault)
 {
-    active_fault_end(&fault->active);
-    fault->record->to_ns = now_of(play);
-    if (fault->active.held == 0)
-        active_fault_remove(&fault->active);
+    struct buf observed cleanup(buf_deinit) = {0};
+    enum scenario_verb verb = fault->active.spec->verb;
+    if (!active_fault_had_effect(&fault->active))
+        buf_append_text(&observed, scenario_verb_has(verb, VERB_ENDS_OTHERS)
+                                       ? "there was nothing to end"
+                                       : "no effect was seen");
+    else if (scenario_verb_has(verb, VERB_STOPS_PART))
+        play_settings_print_stop(play, fault, &observed);
+    else
+        buf_append_text(&observed, "in virtual time");
+    evidence_fault_end(fault->record, &play->evidence->arena, &fault->active, now_of(play),
+                       buf_view(&observed));
+    active_fault_remove(&fault->active);
 }
 
-static void record_fault(struct play *play, struct play_fault *fault)
+/* Closes a fault that has ended. A restart stays until its `down` is over, and a transfer until its
+ * Regions have handed over. */
+static void close_when_done(struct play *play, struct play_fault *fault)
 {
-    fault->record = evidence_fault(play->evidence);
-    if (!fault->record)
-        return;
-    *fault->record = (struct evidence_fault){.id = fault->active.spec->id,
-                                             .verb = fault->active.spec->verb,
-                                             .from_ns = now_of(play),
-                                             .evidence = "in virtual time"};
-    sim_log_mark(play->cluster.sim.log, now_of(play),
-                 fault->active.regions ? (uint32_t)__builtin_ctz(fault->active.regions) : 0, "%s",
-                 scenario_verb_info((enum scenario_verb)fault->active.spec->verb)->name);
+    const struct active_fault *active = &fault->active;
+    if (active->spec->verb == VERB_LEADER_TRANSFER && !(active->signs & SIGN_CONFIRMED) &&
+        now_of(play) < active->began_ns + ORDER_MS_MAX * ms)
+        schedule(play, fault, ORDER_AGAIN_MS * ms, EVENT_FAULT_STEP, 0);
+    else if (active->held == 0)
+        close_record(play, fault);
+}
+
+static bool aim(struct play *play, struct active_fault *fault, struct buf *refusal)
+{
+    const struct groups *groups = play_groups(play);
+    uint32_t running_set = 0;
+    for (uint32_t i = 0; i < groups->count; i++)
+        running_set |= (uint32_t)groups->members[i].runs << i;
+    return active_faults_aim(&play->active, fault, groups_leader_of(groups, NULL),
+                             (uint8_t)groups_leader_set(groups), refusal) &&
+           (fault->spec->verb != VERB_LEADER_TRANSFER ||
+            active_faults_aim_transfer(&play->active, fault, running_set, refusal));
 }
 
 void play_fault_begin(struct play *play, struct play_fault *fault)
 {
-    const struct scenario_fault *spec = fault->active.spec;
-    struct buf refusal cleanup(buf_deinit) = {0}, target cleanup(buf_deinit) = {0};
+    struct active_fault *active = &fault->active;
+    const struct scenario_verb_info *verb = scenario_verb_info(active->spec->verb);
+    struct buf no_target cleanup(buf_deinit) = {0};
     if (fault->number < 64 && !(play->replay->faults >> fault->number & 1))
         return;
-    bool found = active_faults_aim(&play->active, &fault->active, play_leader(play),
-                                   (uint8_t)play_leaders(play), &refusal);
-    record_fault(play, fault);
-    if (!fault->record)
-        return;
-    active_faults_begin(&play->active, &fault->active, now_of(play));
-    if (spec->shape == SCENARIO_SWIZZLE)
-        fault->active.luck = rng_next(&play->cluster.sim.rng);
-    bool lasts = spec->for_ns > 0 || scenario_verb_info(spec->verb)->lasting == VERB_HOLDS;
-    fault->record->effective = found && perform(play, fault);
-    fault->record->refused = !found;
-    fault->record->regions = fault->active.regions;
-    active_faults_print_target(&play->active, &fault->active, &target);
-    fault->record->target = evidence_text(play->evidence, "%s", buf_text(&target));
-    if (!found)
-        fault->record->evidence = spec->verb == VERB_ZONE_STOP
-                                      ? evidence_text(play->evidence, "%s", buf_text(&refusal))
-                                      : "nobody was there to hit";
-    else if (!fault->record->effective)
-        fault->record->evidence = scenario_verb_has(spec->verb, VERB_ENDS_OTHERS)
-                                      ? "there was nothing to end"
-                                      : "it was not running any more";
-    if (!lasts || !fault->record->effective)
-        finish(play, fault);
+    bool aimed = aim(play, active, &no_target);
+    sim_log_mark(play->cluster.sim.log, now_of(play),
+                 active->regions ? (uint32_t)__builtin_ctz(active->regions) : 0, "%s", verb->name);
+    active_faults_begin(&play->active, active, now_of(play));
+    if (active->spec->shape == SCENARIO_SWIZZLE)
+        active->luck = rng_next(&play->cluster.sim.rng);
+    const char *refusal = aimed ? act(play, fault) : buf_text(&no_target);
+    fault->record = evidence_fault(play->evidence);
+    check(fault->record != NULL);
+    evidence_fault_begin(fault->record, &play->evidence->arena, &play->active, active);
+    if (refusal != NULL) {
+        evidence_fault_refuse(fault->record, &play->evidence->arena, bytes_text(refusal));
+        active_fault_end(active);
+        active_fault_remove(active);
+    } else if (active->spec->for_ns == 0 && verb->lasting != VERB_HOLDS) {
+        active_fault_end(active);
+        close_when_done(play, fault);
+    } else {
+        schedule_step(play, fault);
+        if (active->spec->for_ns > 0)
+            schedule(play, fault, active->spec->for_ns, EVENT_FAULT_END, 0);
+    }
     apply(play);
-    if (!fault->active.lasts)
-        return;
-    count_hits(play, fault);
-    schedule_step(play, fault);
-    if (spec->for_ns > 0)
-        schedule(play, fault, spec->for_ns, EVENT_FAULT_END, 0);
 }
 
 void play_fault_step(struct play *play, struct play_fault *fault)
 {
-    if (!fault->active.lasts)
+    if (fault->record->to_ns != 0)
         return;
     active_fault_step(&fault->active);
-    perform(play, fault);
+    act(play, fault);
     apply(play);
-    count_hits(play, fault);
-    schedule_step(play, fault);
+    if (fault->active.lasts)
+        schedule_step(play, fault);
+    else
+        close_when_done(play, fault);
+}
+
+void play_fault_release(struct play *play, struct play_fault *fault, uint32_t node)
+{
+    if (!release(play, fault, node))
+        return;
+    active_fault_observe(&fault->active, SIGN_RESTARTED | SIGN_RUNNING, true);
+    if (!fault->active.lasts)
+        close_when_done(play, fault);
+    apply(play);
 }
 
 void play_fault_end(struct play *play, struct play_fault *fault)
 {
-    const struct scenario_fault *spec = fault->active.spec;
     if (!fault->active.lasts)
         return;
-    count_hits(play, fault);
-    if (scenario_verb_has(spec->verb, VERB_STOPS_PART))
-        play_settings_note_stop(play, fault);
-    if (fault->hits == 0 && scenario_verb_has(spec->verb, VERB_COUNTS_HITS) &&
-        spec->how != SCENARIO_RESET) {
-        fault->record->effective = false;
-        fault->record->evidence = "nothing met it while it held";
-    }
-    finish(play, fault);
+    active_fault_end(&fault->active);
     for (uint32_t node = 0; next_node(fault, &node); node++) {
-        play_fault_release(play, fault, node);
-        if (scenario_verb_has(spec->verb, VERB_KILLS)) /* also one that a failed sync has ended */
-            start(play, node);
+        release(play, fault, node);
+        if (scenario_verb_has(fault->active.spec->verb, VERB_KILLS))
+            start(play, node); /* also one that a failed sync has ended */
     }
+    close_record(play, fault);
     apply(play);
 }
 
 /* As on processes, a restart is not cut short: it keeps its Region dead until `down` is over. */
 void play_heal(struct play *play)
 {
-    for (uint32_t i = 0; i < play->fault_count; i++)
-        play_fault_end(play, &play->faults[i]);
+    for (int round = 0; round < HEAL_ROUNDS; round++)
+        for (uint32_t i = 0; i < play->fault_count; i++)
+            if (active_fault_heals_in(&play->faults[i].active, round))
+                play_fault_end(play, &play->faults[i]);
     for (uint32_t node = 0; node < play->cluster.node_count; node++)
         start(play, node);
-    play->evidence->healed_ns = now_of(play);
-    play->evidence->converged_ns = 0;
-    play->equal_looks = 0;
-    evidence_event(play->evidence, now_of(play), SCENARIO_REGION_NONE, "heal", "all faults undone");
+}
+
+void play_faults_close(struct play *play)
+{
+    for (struct play_fault *fault = NULL; play_next_fault(play, &fault); fault = NULL)
+        close_record(play, fault);
 }

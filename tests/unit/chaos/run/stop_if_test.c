@@ -3,8 +3,25 @@
 
 #include "tests/lib/outcome_make.h"
 
-#include "chaos/cluster/traffic.h"
-#include "chaos/run/run_internal.h"
+#include "chaos/run/stop_if.h"
+
+static struct engine engine;
+
+static void start_engine(const struct made *made, uint64_t now_ns)
+{
+    engine_init(&engine, made->evidence.scenario, now_ns);
+    engine_step(&engine, &(struct engine_input){ENGINE_TICK, .now_ns = now_ns});
+    engine.wait_ns = UINT64_MAX; /* only stop_if ends the phase */
+}
+
+static bool stops_at(const struct made *made, const struct traffic *traffic, bool ended,
+                     uint64_t now_ns)
+{
+    struct engine_input input = {ENGINE_TICK, now_ns, .load.program_ended = ended};
+    stop_if_measure(&made->evidence, traffic, now_ns, &input.load);
+    engine_step(&engine, &input);
+    return engine.action_count > 0 && engine.actions[0].kind == ACTION_STOP_IF;
+}
 
 /* An operation a tenth of a second; all fail in [from, to) tenths. Returns when the guard spoke, in
  * tenths; 0: never. */
@@ -12,9 +29,9 @@ static uint64_t run_guard(const char *stop_if, uint64_t from, uint64_t to, uint6
 {
     char workload[200];
     struct made made;
-    struct guard guard = {0};
     snprintf(workload, sizeof(workload), "{kind: lww-conflict, keys: 4}\nstop_if: {%s}", stop_if);
     make_run(&made, "eventual", workload, "{lost_updates: 0}");
+    start_engine(&made, 1);
     uint64_t spoke = 0;
     for (uint64_t i = 0; i < 100 && spoke == 0; i++) {
         bool good = i < from || i >= to || i == gap;
@@ -23,7 +40,7 @@ static uint64_t run_guard(const char *stop_if, uint64_t from, uint64_t to, uint6
         if (good)
             op.saw = HISTORY_SAW_ABSENT;
         add(&made.evidence.history, &op);
-        if (stop_if_tick(&guard, &made.evidence, at + 2 * MS_NS) != NULL)
+        if (stops_at(&made, NULL, false, at + 2 * MS_NS))
             spoke = i;
     }
     free_run(&made);
@@ -49,7 +66,6 @@ static bool stops_program(const char *stop_if, uint64_t at_ms, bool ended)
     char workload[200];
     struct made made;
     struct traffic *traffic = traffic_new(2, 0, 0);
-    struct guard guard = {.traffic = traffic, .program_ended = ended};
     snprintf(workload, sizeof(workload), "{kind: exec, exec: a}\nstop_if: {%s}", stop_if);
     make_run(&made, "eventual", workload, "{}");
     for (uint64_t i = 0; i < 10; i++) {
@@ -60,7 +76,8 @@ static bool stops_program(const char *stop_if, uint64_t at_ms, bool ended)
                       &(struct traffic_request){at, at + 20 * MS_NS, 1, RTO_WRITE, .good = i < 8,
                                                 .conflict = i == 0, .unknown = i == 9});
     }
-    bool stops = stop_if_tick(&guard, &made.evidence, at_ms * MS_NS) != NULL;
+    start_engine(&made, 1);
+    bool stops = stops_at(&made, traffic, ended, at_ms * MS_NS);
     traffic_free(traffic);
     free_run(&made);
     return stops;

@@ -122,7 +122,7 @@ static void close_stage(struct stage *stage)
 static void hear(struct stage *stage, uint64_t leaders)
 {
     tick(stage);
-    while (watch_leaders(stage->watch) != leaders)
+    while (groups_leader_set(watch_groups(stage->watch)) != leaders)
         uv_run(&stage->loop.uv, UV_RUN_ONCE);
     tick(stage);
 }
@@ -137,13 +137,13 @@ static void test_dead_and_started_again(void **state)
     stage.silent = true;
     stage.region.state = REGION_DEAD;
     tick(&stage);
-    assert_int_equal(watch_leaders(stage.watch), 0);
+    assert_int_equal(groups_leader_set(watch_groups(stage.watch)), 0);
     stage.region.state = REGION_RUNNING;
     stage.region.starts = 2;
     tick(&stage);
     tick(&stage);
-    assert_int_equal(watch_leaders(stage.watch), 0);
-    assert_int_equal(watch_leader_of(stage.watch, NULL), SCENARIO_REGION_NONE);
+    assert_int_equal(groups_leader_set(watch_groups(stage.watch)), 0);
+    assert_int_equal(groups_leader_of(watch_groups(stage.watch), NULL), SCENARIO_REGION_NONE);
     assert_int_equal(led(&stage), 1);
     close_stage(&stage);
 }
@@ -167,7 +167,7 @@ static void test_started_again_unseen(void **state)
         uv_run(&stage.loop.uv, UV_RUN_ONCE);
         tick(&stage);
     }
-    assert_int_equal(watch_leaders(stage.watch), 0);
+    assert_int_equal(groups_leader_set(watch_groups(stage.watch)), 0);
     assert_int_equal(led(&stage), 0);
     stage.silent = false;
     answer(stage.held);

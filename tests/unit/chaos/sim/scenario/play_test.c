@@ -133,12 +133,8 @@ static void every_verb(const char *mode)
         char fault[400];
         snprintf(fault, sizeof(fault), "{at: 0s, for: 300ms, id: first, %s}, ", first_for(verb));
         bool leads = verb == VERB_LEADER_KILL || verb == VERB_LEADER_TRANSFER;
-        if (verb == VERB_DISK_IO_ERROR || verb == VERB_DISK_BITFLIP || verb == VERB_DISK_TRUNCATE ||
-            verb == VERB_DISK_TORN_WRITE || verb == VERB_INDEX_DELAY || verb == VERB_STREAM_SPLIT ||
-            verb == VERB_ZONE_WIPE || verb == VERB_RANGE_SPLIT || verb == VERB_TRANSACTION_HOLD ||
-            verb == VERB_TTL_DELAY || verb == VERB_REQUEST || verb == VERB_KMS_DISABLE ||
-            verb == VERB_KINESIS_DUPLICATE || scenario_verb_target(verb) == TARGET_SERVICE ||
-            scenario_verb_target(verb) == TARGET_STORE || (leads && !strong))
+        if (play_verb_refusal(&(struct scenario_fault){.verb = verb, .share = 1}) != NULL ||
+            (leads && !strong))
             continue;
         snprintf(fault + strlen(fault), sizeof(fault) - strlen(fault), "{at: 100ms, do: %s",
                  info->name);

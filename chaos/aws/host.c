@@ -275,7 +275,7 @@ void aws_report(struct cluster *cluster, struct evidence *evidence, uint64_t at_
         if (service->report != NULL)
             service->report(
                 cluster,
-                (struct aws_span){evidence->began_ns, !evidence->ongoing, evidence->scenario},
+                (struct aws_span){evidence->began_ns, !evidence->unsettled, evidence->scenario},
                 lines);
     json_each(line, lines) {
         bool unseen = json_get_flag(line, "unseen_calls");

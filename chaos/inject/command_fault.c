@@ -61,7 +61,7 @@ static void aim(struct fault *fault, const struct command_fault *wanted)
     memset(fault->active.pairs, 0, sizeof(fault->active.pairs));
     fault->active.pairs[region->index] = to != NULL ? (uint16_t)(1u << to->index) : 0;
     /* A run's files have always named a command's link as its proxy is named. */
-    const char *arrow = fault->inject->config.evidence->ongoing ? " -> " : "->";
+    const char *arrow = fault->inject->config.evidence->unscripted ? " -> " : "->";
     const struct phrase target =
         text_phrase("%s%s%s", region->name, to != NULL ? arrow : "", to != NULL ? to->name : "");
     fault->own.record = (struct evidence_fault){.target = keep(fault, target.text),

@@ -368,7 +368,7 @@ static void hear_death(struct inject *inject, struct command_fault *wanted)
 {
     const struct region_process *region = wanted->region;
     bool commanded = wanted->command != NULL;
-    bool by_verb_in_run = !commanded && !inject->config.evidence->ongoing;
+    bool by_verb_in_run = !commanded && !inject->config.evidence->unscripted;
     each_on(fault, inject, wanted)
         if (fault->active.spec->verb == VERB_PROCESS_PAUSE &&
             (!by_verb_in_run || fault->command != NULL))

@@ -13,9 +13,9 @@ static void set_text(struct evidence *evidence, const char **member, const char 
 {
     if (text == NULL || (*member != NULL && strcmp(*member, text) == 0))
         return;
-    if (evidence->ongoing)
+    if (evidence->rolling)
         free((char *)*member);
-    *member = evidence->ongoing ? xstrdup(text) : evidence_text(evidence, "%s", text);
+    *member = evidence->rolling ? xstrdup(text) : evidence_text(evidence, "%s", text);
 }
 
 static void free_texts(struct evidence_fault *logged)
@@ -50,11 +50,11 @@ static bool make_room(struct inject *inject)
     struct evidence *evidence = inject->config.evidence;
     const struct scenario *scenario = inject->config.scenario;
     uint64_t room = SCENARIO_FAULTS_MAX;
-    if (evidence->ongoing && evidence->fault_count == room)
+    if (evidence->rolling && evidence->fault_count == room)
         forget_one(inject);
     for (uint32_t i = 0; i < scenario->phase_count; i++)
         room -= scenario->phases[i].fault_count;
-    if (evidence->ongoing || ++inject->log.count <= room)
+    if (evidence->rolling || ++inject->log.count <= room)
         return true;
     if (inject->log.count == room + 1)
         evidence_event(evidence, inject_now(inject), SCENARIO_REGION_NONE, EVIDENCE_FAULTS_UNSEEN,
@@ -69,7 +69,7 @@ void fault_log_update(struct fault *fault)
     struct evidence_fault *logged = fault->logged;
     if (logged == NULL)
         return;
-    if (evidence->ongoing)
+    if (evidence->unscripted)
         set_text(evidence, &logged->id, fault->record->id);
     set_text(evidence, &logged->target, fault->record->target);
     set_text(evidence, &logged->scope, fault->record->scope);
@@ -89,7 +89,7 @@ void fault_log_begin(struct fault *fault, const char *cause)
     *fault->logged = (struct evidence_fault){.from_ns = fault->record->from_ns, .effective = true};
     if (fault->record->from_ns > inject->log.latest_ns)
         inject->log.latest_ns = fault->record->from_ns;
-    if (!evidence->ongoing)
+    if (!evidence->unscripted)
         fault->logged->id = evidence_text(evidence, EVIDENCE_COMMAND_ID "%u", inject->log.count);
     set_text(evidence, &fault->logged->evidence, cause);
     fault_log_update(fault);
@@ -136,7 +136,7 @@ void fault_log_end(struct fault *fault)
         inject_copy_evidence(fault->inject->config.cluster, logged);
     set_text(evidence, &logged->evidence, effect);
     logged->to_ns = inject_now(fault->inject);
-    if (fault->of_command || active_fault_had_effect(&fault->active) || !evidence->ongoing)
+    if (fault->of_command || active_fault_had_effect(&fault->active) || !evidence->unscripted)
         return;
     logged->refused = verb->lasting == VERB_ONCE && !(verb->flags & VERB_KILLS);
     logged->effective = !scenario_fault_needs_table(fault->active.spec);
@@ -150,6 +150,6 @@ uint64_t inject_forgotten_ns(const struct inject *inject)
 void fault_log_deinit(struct inject *inject)
 {
     struct evidence *evidence = inject->config.evidence;
-    while (evidence->ongoing && evidence->fault_count > 0)
+    while (evidence->rolling && evidence->fault_count > 0)
         free_texts(&evidence->faults[--evidence->fault_count]);
 }

@@ -298,7 +298,7 @@ static bool heal_commands(struct inject *inject)
         whole = false;
         if (!fault->active.lasts || (!fault->of_command && fault->command == NULL))
             continue;
-        if (!evidence->ongoing)
+        if (!evidence->unscripted)
             evidence_event(evidence, inject_now(inject), SCENARIO_REGION_NONE, "note",
                            "%s on %s was no fault of the scenario; healed all the same",
                            scenario_verb_info(fault->record->verb)->name, fault->record->target);
@@ -406,7 +406,7 @@ struct inject *inject_new(const struct inject_config *config)
     inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
     add_targets(inject);
     inject_arm_disks(inject);
-    if (!config->evidence->ongoing)
+    if (!config->evidence->unscripted)
         inject_clean_links(inject);
     check(uv_timer_init(&config->loop->uv, &inject->timer) == 0);
     inject->timer.data = inject;

@@ -34,7 +34,7 @@ struct inject_config {
     struct cluster *cluster;        /* it has the scenario's Regions, in their order */
     const struct pg_stores *stores; /* NULL: all Regions use LevelDB */
     const struct scenario *scenario;
-    /* Faults and events go there. If it is `ongoing`, the cluster is one of `tidemark up`: its
+    /* Faults and events go there. If it is `unscripted`, the cluster is one of `tidemark up`: its
      * links keep their shapes, and its Regions may grow in number. */
     struct evidence *evidence;
     const char *undo; /* path of the file with what is to be undone */

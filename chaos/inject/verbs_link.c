@@ -37,7 +37,7 @@ static bool next_link(const struct fault *fault, struct link_at *at)
 struct scenario_link inject_usual_shape(const struct inject *inject,
                                         const struct cluster_link *link)
 {
-    if (!inject->config.evidence->ongoing)
+    if (!inject->config.evidence->unscripted)
         return inject->config.scenario->cluster.link[link->from->index][link->to->index];
     const struct link_config set = link_configured(link);
     return (struct scenario_link){.delay_ns = set.delay_ms * NS_PER_MS,

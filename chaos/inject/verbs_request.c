@@ -37,7 +37,7 @@ static bool request_begin(struct fault *fault)
     if (door == NULL)
         return fault_refuse(fault, "this cluster has no front door");
     if (request_fault_info(spec->kind)->group == REQUEST_GROUP_REGIONS &&
-        !fault->inject->config.evidence->ongoing)
+        !fault->inject->config.evidence->unscripted)
         return fault_refuse(fault, "a run can count only the losses that its scenario causes");
     return door_rule_add(door, &fault->door_rule) ||
            fault_refuse(fault, "%d such faults hold, which is the limit", DOOR_RULES_MAX);

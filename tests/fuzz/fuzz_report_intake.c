@@ -52,7 +52,8 @@ static void add_final_state(struct evidence *evidence, const uint8_t *at)
     evidence->conflict_count = at[0] >> 5 & 1;
     evidence->conflicts_whole = true;
     evidence->converged_ns = evidence->ended_ns = 1000;
-    evidence->ongoing = at[0] & 64;
+    if (at[0] & 64)
+        evidence_mark_ongoing(evidence);
     evidence_lost(evidence, at[3], at[4] & 1, at[5] % EVIDENCE_LOSS_WHY_COUNT, false);
 }
 

@@ -296,14 +296,14 @@ void lambda_measure(struct cluster *cluster, struct evidence *evidence)
         if (!scenario_counts_table(evidence->scenario, audit->table))
             continue;
         const struct account account =
-            account_of(audit, (struct aws_span){evidence->began_ns, .ended = !evidence->ongoing},
+            account_of(audit, (struct aws_span){evidence->began_ns, .ended = !evidence->unsettled},
                        audit->lambda->wanted_ns);
         sum.counted &= account.doubt == NULL;
         sum.partial |= why_at_least(&account) != NULL;
         sum.twice += account.counts.twice;
         sum.never += account.counts.never;
         sum.lost += account.counts.lost;
-        sum.perhaps_twice += !evidence->ongoing && may_fire_again(audit)
+        sum.perhaps_twice += !evidence->unsettled && may_fire_again(audit)
                                  ? account.counts.handled - account.counts.twice +
                                        account.counts.waiting + account.counts.perhaps_lost
                                  : account.counts.perhaps_twice;

@@ -378,7 +378,7 @@ static uint64_t find_waiting(const struct replica_table *table, const struct evi
                              uint64_t holders)
 {
     uint64_t filling = 0, leaving = 0, keyless = 0;
-    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX && evidence->ongoing; i++) {
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX && evidence->unsettled; i++) {
         filling |= (uint64_t)(holders >> i & 1 && table->copies[i]->filling) << i;
         leaving |= (uint64_t)(holders >> i & 1 && table->copies[i]->deleting) << i;
         keyless |= (uint64_t)(holders >> i & 1 && table->copies[i]->keyless) << i;
@@ -394,7 +394,7 @@ static uint64_t find_refilled(const struct replica_table *table, const struct ev
         const struct evidence_loss *loss = &evidence->disk_losses[i];
         lacking |= (uint64_t)(loss->at_ns >= table->groups_ns[loss->region]) << loss->region;
     }
-    return evidence->ongoing ? ~lacking : 0;
+    return evidence->unsettled ? ~lacking : 0;
 }
 
 static void note_family(const struct replica_table *table, struct arena *arena,
@@ -441,7 +441,8 @@ struct final_state replica_history_final(const struct replica_history *replicas,
         } else if (ended == NULL && serving >> i & 1) {
             survivors.regions |= UINT64_C(1) << i;
             survivors.at[survivors.count++] = (struct survivor){copy, false};
-            if (evidence->ongoing && __builtin_popcountll(copy->replicas) == CONSENSUS_MEMBERS - 1)
+            if (evidence->unsettled &&
+                __builtin_popcountll(copy->replicas) == CONSENSUS_MEMBERS - 1)
                 final.strangers = ~(copy->replicas | UINT64_C(1) << i);
             final.heard_ns = copy->last_ns < final.heard_ns ? copy->last_ns : final.heard_ns;
         }

@@ -109,7 +109,7 @@ static bool take_tally(struct collector *to, uint8_t region, const char *table, 
 {
     struct evidence *evidence = to->evidence;
     uint64_t number = json_get_whole(json, "down_ms"),
-             from_ms = evidence->ongoing ? evidence->began_wall_ms : 0;
+             from_ms = evidence->excerpt ? evidence->began_wall_ms : 0;
     bool of_move = number >= HOME_TALLY_OF_MOVES, cut = json_get_whole(json, "first_ms") < from_ms;
     struct takeover_tally tally = {.table = evidence_text(evidence, "%s", table),
                                    .region = region,
@@ -200,7 +200,7 @@ static void take_losses(struct collector *to, json_t *lost_disk)
         const struct evidence_loss *loss = &evidence->disk_losses[i];
         /* In a live cluster, the loss may be older than the counts. */
         bool counts =
-            unsaved >> loss->region & 1 || !(evidence->ongoing || saved >> loss->region & 1);
+            unsaved >> loss->region & 1 || !(evidence->excerpt || saved >> loss->region & 1);
         if (counts && !to->cluster->regions[loss->region].witness)
             take_answer(to, loss->region, loss->why == EVIDENCE_LOSS_WIPED ? lost_disk : NULL);
     }

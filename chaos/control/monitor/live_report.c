@@ -128,7 +128,7 @@ static void say(struct live_report *report, uint8_t region, const char *text)
 {
     struct cluster *cluster = report->cluster;
     events_add(cluster, "loss", &cluster->regions[region], NULL, "%s.", text);
-    if (!report->config.record->ongoing)
+    if (!report->config.record->rolling)
         evidence_event(report->config.record, cluster->loop->mono_ns, SCENARIO_REGION_NONE, "loss",
                        "%s", text);
 }

@@ -19,7 +19,7 @@ struct live_report_config {
     struct control *control;
     struct door *door;
     struct watch *watch; /* NULL only with a refusal */
-    /* The faults, samples and losses so far. That of `up` is `ongoing`.
+    /* The faults, samples and losses so far. That of `up` is `rolling`.
      * Its scenario's texts must last until the loop has ended. */
     struct evidence *record;
     const char *refusal; /* why this cluster can't be judged; NULL: it can */

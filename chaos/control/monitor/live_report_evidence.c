@@ -320,7 +320,7 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     job->zero_ms = record->began_wall_ms;
     begin_evidence(config, job);
     loop_update_time(loop);
-    evidence->ongoing = true;
+    evidence_mark_ongoing(evidence);
     if (shortened)
         gaps_add(&evidence->gaps, &evidence->arena, (struct gap){.kind = GAP_FORGOTTEN});
     evidence->recent = shortened || asked_ns > record->began_ns;

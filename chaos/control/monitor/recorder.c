@@ -340,7 +340,8 @@ static void begin_record(struct recorder *recorder)
     describe(cluster, &recorder->scenario);
     evidence_init(record, &recorder->scenario);
     loop_update_time(cluster->loop);
-    record->ongoing = true;
+    evidence_mark_ongoing(record);
+    record->rolling = true;
     record->began_ns = cluster->loop->mono_ns;
     record->began_wall_ms = cluster->loop->wall_ms;
     for (uint32_t i = 0; i < SCENARIO_REGIONS_MAX; i++)

@@ -66,7 +66,7 @@ static void tell(const struct watched *region, const char *kind, const char *tex
 {
     const struct watch *watch = region->watch;
     events_add(watch->cluster, kind, region->region, NULL, "%s", text);
-    if (!watch->evidence->ongoing) /* a live report copies the cluster's events */
+    if (!watch->evidence->rolling) /* a live report copies the cluster's events */
         evidence_event(watch->evidence, watch->cluster->loop->mono_ns,
                        (uint8_t)region->region->index, kind, "%s", text);
 }
@@ -288,7 +288,7 @@ size_t watch_answer_bytes(const struct watch *watch)
 /* `up` asks seldom, so there the age of an answer says nothing. */
 static bool is_up(const struct watched *region, uint64_t now_ns)
 {
-    bool fresh = region->watch->evidence->ongoing
+    bool fresh = region->watch->evidence->sampled_seldom
                      ? region->status_asked_ns == region->ended_asked_ns
                      : region->status_asked_ns + FRESH_NS > now_ns;
     return region->region->state == REGION_RUNNING && region->status->json != NULL && fresh;

@@ -263,7 +263,7 @@ static void account_rest(struct books *books, const struct versions_table *table
     const struct evidence *evidence = books->evidence;
     bool unlimited = table->final.expiring || books->unanswered_unknown;
     uint64_t explained = unlimited ? rest : lesser(rest, books->unanswered[table->name]);
-    uint64_t unexplained = numbers_since(explained + (evidence->ongoing ? newest : 0), rest);
+    uint64_t unexplained = numbers_since(explained + (evidence->excerpt ? newest : 0), rest);
     if (table->final.family != NULL)
         return;
     counts[ACCOUNTING_NOT_ACKNOWLEDGED] += explained;
@@ -300,7 +300,7 @@ static void account_without_table(struct books *books, uint64_t count)
     bool stranded = false;
     for (uint32_t i = 0; i < evidence->table_count; i++)
         stranded |= evidence->tables[i].stranded_count > 0;
-    bool held = !evidence->ongoing && !stranded &&
+    bool held = !evidence->unsettled && !stranded &&
                 (measure_lost(outcome) == 0 ||
                  evidence->region_rpo_count == measure_figure(outcome, "rpo", "rpo_count"));
     bool settled =

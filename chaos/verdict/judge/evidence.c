@@ -38,6 +38,12 @@ void evidence_deinit(struct evidence *evidence)
     *evidence = (struct evidence){0};
 }
 
+void evidence_mark_ongoing(struct evidence *evidence)
+{
+    evidence->ongoing = evidence->unsettled = evidence->excerpt = true;
+    evidence->unscripted = evidence->sampled_seldom = true;
+}
+
 static const char *text_of(struct evidence *evidence, const char *format, va_list arguments)
 {
     char text[1024];

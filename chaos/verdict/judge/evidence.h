@@ -242,8 +242,14 @@ struct evidence {
     bool conflicts_lost;    /* a lost or silent Region had rows that no other was seen to get */
     const char *only_table; /* of `report --table`: its failover time stands for the whole */
     bool of_options; /* the scenario's `expect` comes from the options of `report` or `drill` */
-    /* It tells of a cluster that still runs. Requests before began_ns are left out. */
+    /* It tells of a cluster that still runs. Test this only to choose the wording or the rules of a
+     * live report. The next four are the properties of such evidence (evidence_mark_ongoing). */
     bool ongoing;
+    bool unsettled;  /* nobody healed and waited: Regions may come back, and writes may arrive */
+    bool excerpt;    /* its span is cut from a longer history, with requests before and after it */
+    bool unscripted; /* no scenario file has set its links, faults, seed and load */
+    bool sampled_seldom; /* its samples may be seconds apart */
+    bool rolling;        /* the record that `up` keeps for weeks, which forgets its oldest faults */
     const struct proven_losses *proven; /* borrowed; may be NULL */
     uint64_t later_ns;           /* of `--until`: the Regions were asked this long after ended_ns */
     uint32_t later_sample_count; /* of that time; they follow the others */
@@ -295,6 +301,7 @@ struct evidence {
 /* The evidence holds on to the scenario. */
 void evidence_init(struct evidence *evidence, const struct scenario *scenario);
 void evidence_deinit(struct evidence *evidence);
+void evidence_mark_ongoing(struct evidence *evidence);
 /* A text in its arena. */
 const char *evidence_text(struct evidence *evidence, const char *format, ...)
     __attribute__((format(printf, 2, 3)));

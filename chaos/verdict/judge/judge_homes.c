@@ -39,7 +39,7 @@ bool judge_homes(struct outcome *outcome, struct verdict *ret)
 {
     uint64_t unwritten = judge_unwritten_homes(outcome);
     verdict_init(ret);
-    if (outcome->scenario->homes == NULL || outcome->evidence->ongoing)
+    if (outcome->scenario->homes == NULL || outcome->evidence->unscripted)
         return false;
     if (!outcome->evidence->homes.counted)
         verdict_worsen(ret, VERDICT_UNKNOWN, "the run ended before the writes were counted");

@@ -42,7 +42,7 @@ static struct missing_options missing_options_of(struct outcome *outcome)
                                     .reading_count = evidence->reading_count,
                                     .left_out = evidence->left_out_regions,
                                     .arriving = evidence->arriving,
-                                    .ongoing = evidence->ongoing};
+                                    .ongoing = evidence->unsettled};
 }
 
 void judge_program_survey(const struct evidence *evidence, struct missing_writes *ret)
@@ -90,7 +90,7 @@ bool judge_program_saw_all(const struct outcome *outcome)
     for (uint32_t i = 0; i < evidence->table_count; i++)
         if (evidence->tables[i].final.expiring || evidence->tables[i].stranded_count > 0)
             return false;
-    return !outcome->versions->keys_unknown && !evidence->ongoing &&
+    return !outcome->versions->keys_unknown && !evidence->unsettled &&
            !evidence_has_event(evidence, EVIDENCE_UNREADABLE) &&
            measure_figure(outcome, "rpo", "unjudged") == 0;
 }
@@ -158,7 +158,7 @@ bool judge_program_ledger(struct outcome *outcome, struct verdict *ret)
 {
     const struct evidence *evidence = outcome->evidence;
     const struct versions *versions = outcome->versions;
-    if (!evidence->conflicts_whole || evidence->converged_ns == 0 || evidence->ongoing)
+    if (!evidence->conflicts_whole || evidence->converged_ns == 0 || evidence->unsettled)
         return false;
     struct ledgers_row *rows cleanup(array_free) = xcalloc(evidence->conflict_count, sizeof(*rows));
     bool *chosen cleanup(array_free) = xcalloc(versions->item_count, sizeof(*chosen));

@@ -194,7 +194,7 @@ static uint64_t find_unseen_lag(const struct outcome *outcome, uint8_t region)
             oldest_ns = RTO_NEVER;
         last = sample;
         bool stops = i + 1 < evidence->sample_count && !sample[1].region[region].up;
-        if (evidence->ongoing ||
+        if (evidence->sampled_seldom ||
             (stops && sample->region[region].pending > 0 && outcome_is_program(outcome))) {
             uint64_t until_ns =
                 i + 1 < evidence->sample_count ? sample[1].at_ns : evidence->ended_ns;

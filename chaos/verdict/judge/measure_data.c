@@ -126,7 +126,7 @@ struct range measure_of_linearizable(const struct outcome *outcome)
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
         const struct missing_write *loss = &outcome->missing.at[i];
         if (!loss->strong || loss->late ||
-            (loss->reason == MISSING_DOWN && outcome->evidence->ongoing))
+            (loss->reason == MISSING_DOWN && outcome->evidence->unsettled))
             continue;
         doubtful |= loss->doubtful;
         ordered &= loss->doubtful;
@@ -410,7 +410,7 @@ struct range measure_of_converge_time(const struct outcome *outcome)
     }
     if (measure_has_forced_split(outcome))
         return range_unknown(RANGE_REPLICA_FORCED_OUT);
-    if (evidence->ongoing || (evidence->harness != NULL && evidence->converged_ns == 0))
+    if (evidence->unsettled || (evidence->harness != NULL && evidence->converged_ns == 0))
         return range_unknown(RANGE_NOTHING_TO_MEASURE); /* nobody has waited for the Regions */
     /* A replica without its key may have the same items, although it lacks some writes. */
     if (evidence->converged_ns == 0)

@@ -91,7 +91,7 @@ static void measure_failover(const struct outcome *outcome, const struct history
     struct failover_table *tables cleanup(array_free) =
         count == 0 ? NULL : xcalloc(count, sizeof(*tables));
     struct failover_options options = {outcome_is_program(outcome),
-                                       .ongoing = outcome->evidence->ongoing, .tables = tables,
+                                       .ongoing = outcome->evidence->excerpt, .tables = tables,
                                        .table_count = count};
     struct rto_fault *faults cleanup(array_free) =
         list_faults(outcome, history, until_ns, &options.fault_count);
@@ -175,7 +175,7 @@ void measure_service(struct outcome *outcome)
     struct rto_options rto = {
         .from_ns = phases == 0 ? evidence->began_ns : evidence->phases[0].from_ns,
         .to_ns = phases == 0 ? evidence->ended_ns : evidence->phases[phases - 1].to_ns,
-        .down_regions = evidence->ongoing ? 0 : evidence->down_regions};
+        .down_regions = evidence->unsettled ? 0 : evidence->down_regions};
     struct rto_fault *faults cleanup(array_free) =
         list_faults(outcome, &outcome->history, rto.to_ns, &rto.fault_count);
     rto.faults = faults;
@@ -204,7 +204,7 @@ static uint64_t find_avoided(const struct outcome *outcome, const struct scenari
     for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
         for (enum rto_class class = 0; class < RTO_CLASS_COUNT; class ++)
             if (measure_selects(expect, i, class) &&
-                (outcome->evidence->ongoing || !(outcome->evidence->down_regions >> i & 1)))
+                (outcome->evidence->unsettled || !(outcome->evidence->down_regions >> i & 1)))
                 classes[i] |= (uint8_t)(1 << class);
     return rto_find_avoided(&outcome->history, faults, count, classes);
 }
@@ -295,7 +295,7 @@ static uint64_t returned_ns(const struct outcome *outcome, uint8_t region)
         const struct evidence_fault *fault = &evidence->faults[i];
         if (fault->refused || !(fault->regions >> region & 1))
             continue;
-        if (fault->to_ns == 0 && (evidence->ongoing || evidence_fault_is_commanded(fault)) &&
+        if (fault->to_ns == 0 && (evidence->unsettled || evidence_fault_is_commanded(fault)) &&
             measure_may_hurt(fault))
             return RTO_NEVER;
         uint64_t end = fault->to_ns != 0 ? fault->to_ns : evidence->healed_ns;

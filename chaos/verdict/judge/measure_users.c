@@ -249,7 +249,7 @@ static bool is_untried(const struct outcome *outcome, const struct evidence_faul
     bool stops = (measure_stops_region(fault) || fault->verb == VERB_API_ERROR) &&
                  fault->from_ns >= outcome->evidence->began_ns;
     uint64_t end_ns = fault->to_ns != 0 ? fault->to_ns : UINT64_MAX, routed = 0;
-    bool had_users = !outcome->evidence->ongoing || fault->to_ns == 0;
+    bool had_users = !outcome->evidence->unscripted || fault->to_ns == 0;
     if (!measure_may_hurt(fault) || scenario_verb_has(fault->verb, VERB_ENDS_OTHERS) ||
         end_ns - fault->from_ns <= QUICK_NS)
         return false;

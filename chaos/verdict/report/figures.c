@@ -26,7 +26,7 @@ static json_t *figure_of(const struct outcome *outcome, enum scenario_metric met
     if (range_is_exact(range) || range.why == RANGE_CONVERGE_BOUNDED)
         return facts_value(metric, range.most);
     if (range.why == RANGE_LAG_UNSEEN &&
-        (outcome->evidence->ongoing || range.most - range.least < SAMPLING_NS))
+        (outcome->evidence->sampled_seldom || range.most - range.least < SAMPLING_NS))
         return facts_value(metric, range.least);
     return json_null();
 }

@@ -54,7 +54,7 @@ static enum standing find_standing(const struct outcome *outcome, const char *ta
     uint32_t found = 0;
     if (evidence->paused_regions >> region & 1)
         return PAUSED;
-    if (evidence->down_regions >> region & 1 || !evidence->ongoing)
+    if (evidence->down_regions >> region & 1 || !evidence->unsettled)
         return DEAD;
     for (uint32_t i = 0; i < evidence->table_count; i++) {
         const struct final_state *final = &evidence->tables[i].final;

@@ -192,7 +192,7 @@ static uint64_t find_start_ns(const struct outcome *outcome)
         if (user_is_request(row->kind))
             numbers_lower(&first_ns, row->from_ns);
     uint64_t lead_ns = (evidence->ended_ns - first_ns) / 20 + BIN_NS;
-    bool idle = evidence->ongoing && first_ns < evidence->ended_ns &&
+    bool idle = evidence->excerpt && first_ns < evidence->ended_ns &&
                 first_ns > evidence->began_ns + lead_ns;
     return idle ? first_ns - lead_ns : evidence->began_ns;
 }

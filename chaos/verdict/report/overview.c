@@ -57,7 +57,8 @@ static void add_lines(struct overview *overview, const json_t *all_notes, bool j
 void overview_init(struct overview *overview, const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
-    bool judged = !evidence->ongoing || outcome->exit != OUTCOME_PASS || outcome->expect_count > 0;
+    bool judged =
+        !evidence->unscripted || outcome->exit != OUTCOME_PASS || outcome->expect_count > 0;
     *overview = (struct overview){
         .title = evidence->title != NULL ? evidence->title : outcome->scenario->name,
         .origin = evidence->simulated != NULL
@@ -69,7 +70,7 @@ void overview_init(struct overview *overview, const struct outcome *outcome)
         .verdict = judged ? overview_verdicts[outcome->exit]
                           : (struct overview_verdict){"plain", "Measured only"},
         .events_heading =
-            text_phrase("What happened (%s)", evidence->ongoing ? "UTC" : "time since the start"),
+            text_phrase("What happened (%s)", evidence->excerpt ? "UTC" : "time since the start"),
         .rows = json_incref(outcome->table_rows),
         .caption = {"Each table, worst first"}};
     if (!judged)

@@ -62,7 +62,7 @@ json_t *summary_add(struct summary *summary, enum note_code code, json_t *const 
 
 struct phrase summary_moment(const struct outcome *outcome, uint64_t at_ns)
 {
-    if (outcome->evidence->ongoing)
+    if (outcome->evidence->excerpt)
         return text_phrase("%.10s", strchr(text_date(facts_wall_ms(outcome, at_ns)).text, 'T') + 1);
     return text_phrase("%.1f s", (double)(int64_t)(at_ns - outcome->evidence->began_ns) / 1e9);
 }

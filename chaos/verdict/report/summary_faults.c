@@ -61,9 +61,9 @@ static uint64_t delay_ns(const struct outcome *outcome, const struct evidence_fa
     const struct scenario_fault *asked = scenario_find_fault(outcome->scenario, fault->id);
     if (fault->verb != VERB_LINK_DELAY || fault->amended)
         return 0;
-    return outcome->evidence->ongoing ? fault->setting * 1000000
-           : asked != NULL            ? asked->delay_ns
-                                      : 0;
+    return outcome->evidence->unscripted ? fault->setting * 1000000
+           : asked != NULL               ? asked->delay_ns
+                                         : 0;
 }
 
 static void add_fault(struct summary *summary, const struct evidence_fault *fault)
@@ -90,7 +90,7 @@ static void add_fault(struct summary *summary, const struct evidence_fault *faul
                  note_add(summary, NOTE_FAULT, verb->name,
                           facts_regions_json(outcome, fault->regions), what,
                           note_duration(delay_ns(outcome, fault)), evidence_fault_scope(fault),
-                          outcome->evidence->ongoing && fault->to_ns == 0 && !down,
+                          outcome->evidence->unsettled && fault->to_ns == 0 && !down,
                           tells ? fault->evidence : NULL));
     uint64_t back = down ? back_ns(outcome, fault) : 0;
     if (back != 0)

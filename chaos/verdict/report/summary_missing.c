@@ -22,7 +22,7 @@ enum { NAMED_MAX = 3, TABLES_MAX = 6 };
 static uint32_t count_open(const struct outcome *outcome, uint32_t reasons)
 {
     uint32_t count = 0;
-    for (uint32_t i = 0; i < outcome->missing.count && outcome->evidence->ongoing; i++)
+    for (uint32_t i = 0; i < outcome->missing.count && outcome->evidence->unsettled; i++)
         count += lost_is_in(&outcome->missing.at[i], reasons);
     return count;
 }
@@ -116,8 +116,8 @@ static void add_writes(struct summary *summary)
     const struct evidence *evidence = outcome->evidence;
     const struct missing_writes *missing = &outcome->missing;
     size_t first = json_array_size(summary->notes);
-    bool cut = add_items(summary, evidence->ongoing ? LOST_FOR_GOOD : LOST_RPO, NOTE_LOST_ITEMS);
-    cut |= evidence->ongoing && add_items(summary, LOST_DOWN, NOTE_STRANDED_ITEMS);
+    bool cut = add_items(summary, evidence->unsettled ? LOST_FOR_GOOD : LOST_RPO, NOTE_LOST_ITEMS);
+    cut |= evidence->unsettled && add_items(summary, LOST_DOWN, NOTE_STRANDED_ITEMS);
     cut |= add_items(summary, LOST_CONFLICT, NOTE_OVERWRITTEN_ITEMS);
     cut |= add_items(summary, LOST_LATE, NOTE_LATE_ITEMS);
     cut |= add_items(summary, LOST_PENDING, NOTE_PENDING_ITEMS);

@@ -50,7 +50,7 @@ static struct requests count_requests(const struct outcome *outcome, const struc
         all.bad++;
         if (op->reason == HISTORY_REASON_THROTTLED)
             all.throttled++;
-        else if (op->reason == HISTORY_REASON_UNFINISHED && outcome->evidence->ongoing)
+        else if (op->reason == HISTORY_REASON_UNFINISHED && outcome->evidence->excerpt)
             all.waiting++;
         else
             (rto_has_hung(op) ? all.hung : all.failed)[rto_class_of(op) == RTO_WRITE]++;

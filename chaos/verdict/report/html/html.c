@@ -24,7 +24,7 @@ static void put_facts(struct page *page)
     const struct scenario_cluster *cluster = &scenario->cluster;
     struct buf text cleanup(buf_deinit) = {0};
     page_put(page, "<dl class=\"facts\">\n");
-    if (!evidence->ongoing)
+    if (!evidence->unscripted)
         page_fact(page, "Consistency", cluster->mode == SCENARIO_STRONG ? "strong" : "eventual");
     for (uint8_t i = 0; i < cluster->region_count; i++)
         buf_printf(&text, "%s%s%s", i == 0 ? "" : ", ", cluster->region[i].name,
@@ -35,7 +35,7 @@ static void put_facts(struct page *page)
                   ? "your program"
                   : scenario_workload_name((enum scenario_workload_kind)scenario->workload.kind));
     page_fact(page, "Duration", text_duration(evidence->ended_ns - evidence->began_ns).text);
-    if (!evidence->ongoing)
+    if (!evidence->unscripted)
         page_fact(page, "Seed", text_phrase("%" PRIu64, evidence->seed).text);
     page_fact(page, "Started",
               evidence->simulated ? "in virtual time"
@@ -111,7 +111,7 @@ static void put_left_out(struct page *page)
                    text_duration(measures->bin_ns).text);
     if (page->left_out.len > 0) {
         page_put(page, "<h3>What is not on this page</h3>\n");
-        if (page->outcome->evidence->simulated == NULL && !page->outcome->evidence->ongoing)
+        if (page->outcome->evidence->simulated == NULL && !page->outcome->evidence->unscripted)
             page_put(page, "<p>The other files of the run have these details.</p>\n");
         page_put(page, "<ul class=\"plain\">\n");
         buf_append_bytes(&page->to, buf_view(&page->left_out));
@@ -129,7 +129,7 @@ static void put_foot(struct page *page, bool with_scenario)
              "unless the program names its units of work. A limit without a Region is about the "
              "worst Region, and throughput is their sum. The manual defines each figure, in "
              "<code>failover-time.md</code> and <code>measurements.md</code>.</p>\n");
-    if (!page->outcome->evidence->ongoing)
+    if (!page->outcome->evidence->unscripted)
         put_again(page, with_scenario);
     put_left_out(page);
     page_fold_end(page);

@@ -23,7 +23,7 @@ static void put_why(struct page *page, struct missing_write loss)
     page_put(page, "%s</td>", json_get_text(why, "text"));
 }
 
-static const char *now_of(const struct missing_write *loss, bool ongoing)
+static const char *now_of(const struct missing_write *loss, bool unsettled)
 {
     static const char *const states[MISSING_STATE_COUNT] = {
         [MISSING_GONE] = "gone",
@@ -32,7 +32,7 @@ static const char *now_of(const struct missing_write *loss, bool ongoing)
         [MISSING_DELETED_LATER] = "was deleted later",
         [MISSING_UNREAD] = "could not be read",
     };
-    if (ongoing && loss->reason == MISSING_DOWN && loss->state == MISSING_GONE)
+    if (unsettled && loss->reason == MISSING_DOWN && loss->state == MISSING_GONE)
         return "in no serving Region";
     return loss->deletion && loss->state == MISSING_OLDER ? "the deleted item is back"
                                                           : states[loss->state];
@@ -59,7 +59,7 @@ static void put_row(struct page *page, const struct missing_write *loss)
     page_number(page, page_moment(page, op->return_ns).text);
     page_put(page, "<td class=\"nowrap\">%s</td>", page_region(page, history_writer(op)));
     put_why(page, *loss);
-    page_put(page, "<td>%s%s", now_of(loss, page->outcome->evidence->ongoing),
+    page_put(page, "<td>%s%s", now_of(loss, page->outcome->evidence->unsettled),
              loss->table_deleted ? "; then its table was deleted" : "");
     if (loss->image != NULL) {
         text_line(bytes_text(loss->image), IMAGE_SHOWN_MAX, &text);

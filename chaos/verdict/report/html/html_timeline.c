@@ -392,7 +392,7 @@ void page_timeline(struct page *page)
              "<p class=\"muted\">All Regions are drawn on the same scale. Hatching marks the "
              "time of a fault. Requests are counted in steps of %s.",
              text_duration(page->measures->bin_ns).text);
-    if (outcome->evidence->ongoing)
+    if (outcome->evidence->excerpt)
         page_put(page, " The time axis begins at %s.",
                  page_moment(page, page->measures->from_ns).text);
     page_put(page, "</p>\n");

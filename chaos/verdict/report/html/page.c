@@ -35,7 +35,7 @@ const char *page_keep(struct page *page, struct buf *text)
 
 struct phrase page_moment(const struct page *page, uint64_t at_ns)
 {
-    return page->outcome->evidence->ongoing ? text_clock(facts_wall_ms(page->outcome, at_ns))
+    return page->outcome->evidence->excerpt ? text_clock(facts_wall_ms(page->outcome, at_ns))
                                             : text_moment(at_ns, page->outcome->evidence->began_ns);
 }
 

@@ -145,7 +145,7 @@ static void start(struct intake *intake)
     versions->keys_unknown = evidence->direct_writes > 0;
     versions->has_past = evidence->recent || evidence->resumed;
     versions->past_ms = evidence->past_ms;
-    versions->goes_on = evidence->ongoing;
+    versions->goes_on = evidence->excerpt;
     versions->writes_under_way = evidence->writes_under_way;
     versions->began_ms = (uint64_t)fmax(0, (double)evidence->began_wall_ms +
                                                offsets.least_ns / 1e6 - CLOCK_SLACK_MS);
@@ -189,7 +189,7 @@ void intake_go_on(struct intake *intake)
 
 void intake_life(struct intake *intake)
 {
-    if (intake->evidence->ongoing && !intake->goes_on)
+    if (intake->evidence->excerpt && !intake->goes_on)
         start(intake);
 }
 
@@ -206,16 +206,16 @@ static void add_evidence(struct intake *intake, const struct journal_row *row,
 void intake_row(struct intake *intake, const struct journal_row *row, const struct tail *tail)
 {
     struct evidence *evidence = intake->evidence;
-    if (evidence->ongoing &&
+    if (evidence->excerpt &&
         (row->end_ns > evidence->ended_ns + evidence->later_ns) != intake->goes_on)
         return;
-    if (evidence->ongoing && row->end_ns < evidence->began_ns) {
+    if (evidence->excerpt && row->end_ns < evidence->began_ns) {
         if (evidence->tally.has_gap ||
             (quality_is_about_items(row->kind) && row->outcome != JOURNAL_DONE))
             evidence->calm_from_ns = row->end_ns;
         clear_tally(evidence); /* the gaps so far lie before the evidence's time */
     } else if (intake->goes_on ||
-               (evidence->ongoing && (quality_return_ns(row) < evidence->began_ns ||
+               (evidence->excerpt && (quality_return_ns(row) < evidence->began_ns ||
                                       row->start_ns > evidence->ended_ns))) {
         add_evidence(intake, row, tail);
     } else {
@@ -229,7 +229,7 @@ void intake_row(struct intake *intake, const struct journal_row *row, const stru
 /* A second reading begins within the journal, which looks like a gap. */
 void intake_gap(struct intake *intake, const struct journal_gap *gap)
 {
-    if (!intake->evidence->ongoing || (gap->why != JOURNAL_GAP_OPEN && !intake->goes_on))
+    if (!intake->evidence->excerpt || (gap->why != JOURNAL_GAP_OPEN && !intake->goes_on))
         journal_tally_gap(&intake->evidence->tally, gap);
 }
 
@@ -251,11 +251,11 @@ void intake_end(struct intake *intake)
     uint32_t phases = evidence->phase_count;
     journal_hits_judge(&intake->builder);
     intake->versions.keys_unknown |= evidence->tally.has_gap;
-    if (evidence->tally.has_gap && !evidence->ongoing) {
+    if (evidence->tally.has_gap && !evidence->excerpt) {
         clear_history(intake);
         return;
     }
-    if (!evidence->ongoing) {
+    if (!evidence->excerpt) {
         uint64_t stopped_ns = phases == 0 ? UINT64_MAX : evidence->phases[phases - 1].to_ns;
         journal_history_end(&intake->builder, stopped_ns);
         journal_history_end(&intake->all_builder, stopped_ns);

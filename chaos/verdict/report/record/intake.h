@@ -6,7 +6,7 @@
  * evidence must have its tables by then.
  *
  * A run whose journal has a gap gets no history, as a figure from some of the requests would be
- * false. `ongoing` evidence takes the rows of the door's last start that lie within its time, and
+ * false. An `excerpt` takes the rows of the door's last start that lie within its time, and
  * keeps them in spite of a gap. */
 
 #include "chaos/verdict/journal/listing.h"
@@ -16,7 +16,7 @@ struct intake;
 
 /* It lives as long as the evidence. */
 struct intake *intake_begin(struct evidence *evidence);
-/* Of `ongoing` evidence, before the journal is read again. From now on it takes only the rows
+/* Of an `excerpt`, before the journal is read again. From now on it takes only the rows
  * after its time. Their writes explain versions, and count in no figure. */
 void intake_go_on(struct intake *intake);
 void intake_life(struct intake *intake);

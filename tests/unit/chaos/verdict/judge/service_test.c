@@ -211,7 +211,7 @@ static void a_backlog_ages_while_its_region_is_down(void **state)
     made.evidence.samples[3].region[0].pending = 1;
     assert_int_equal(measure_expect(&made.outcome, lag).most, 21 * SECOND_NS / 10);
     made.evidence.samples[8].region[0].lag_ns = 2 * SECOND_NS;
-    made.evidence.ongoing = true;
+    evidence_mark_ongoing(&made.evidence);
     assert_int_equal(measure_expect(&made.outcome, lag).most, 31 * SECOND_NS / 10);
     made.evidence.samples[11].region[0] = made.evidence.samples[8].region[0];
     made.evidence.ended_ns = 13 * SECOND_NS;

@@ -61,7 +61,8 @@ static void collect(struct replicas *model, uint64_t seed, unsigned view)
 {
     struct evidence *evidence = &model->evidence;
     (view & UNHEALED ? replicas_observe : replicas_settle)(model);
-    evidence->ongoing = view & LIVE;
+    if (view & LIVE)
+        evidence_mark_ongoing(evidence);
     model->reads_items = view & UNHEALED && !(view & NO_ITEMS);
     model->final->listed &= !(view & NO_ITEMS);
     struct evidence_sample *sample = evidence_sample(evidence, 0);

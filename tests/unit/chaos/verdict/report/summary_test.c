@@ -47,7 +47,7 @@ static void faults_are_told(void **state)
     evidence->down_regions = 1;
     assert_summary(&run.outcome, "fault {'verb':'disk.wipe','regions':['us-east-1'],'label':'5.0 "
                                  "s'} still_down {'regions':['us-east-1']} !back");
-    evidence->ongoing = true;
+    evidence_mark_ongoing(evidence);
     assert_summary(&run.outcome,
                    "fault {'verb':'disk.wipe','regions':['us-east-1'],'label':'12:00:05.0'} "
                    "still_down {'regions':['us-east-1']} !back");
@@ -223,7 +223,7 @@ static void a_running_cluster_may_get_writes_back(void **state)
     assert_summary(&run.outcome,
                    "lost {'count':1} lost_items {'table':'orders','keys':['order-0']} items_now "
                    "{'gone':1} !stranded");
-    run.evidence.ongoing = true;
+    evidence_mark_ongoing(&run.evidence);
     run.evidence.down_regions = 1;
     assert_summary(&run.outcome, "lost {'count':0} stranded {'count':1} stranded_items "
                                  "{'table':'orders','keys':['order-0']} held_by "
@@ -298,7 +298,7 @@ static void a_running_cluster_tells_its_newest_faults(void **state)
     (void)state;
     struct sample_run run cleanup(outcomes_free);
     program_begin(&run, "{}");
-    run.evidence.ongoing = true;
+    evidence_mark_ongoing(&run.evidence);
     struct evidence_fault *faults = run.evidence.faults;
     for (int i = 1; i < 5; i++) {
         *evidence_fault(&run.evidence) = faults[i - 1];

@@ -220,7 +220,7 @@ static void a_program_has_its_items_named(void **state)
     expect(&page, ">order-100 <");
     expect(&page, "Of 120 missing writes, 100 are shown.");
     expect(&page, "us-east-1 writes</th><td class=\"n\">398<");
-    run.evidence.ongoing = true;
+    evidence_mark_ongoing(&run.evidence);
     run.outcome.exit = OUTCOME_PASS;
     run.outcome.expect_count = 0;
     notes_summarize(&run.outcome);

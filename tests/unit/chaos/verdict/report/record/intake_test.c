@@ -311,7 +311,7 @@ static void a_running_cluster_is_judged_within_its_time(void **state)
     (void)state;
     replicas_settle(replicas);
     replicas->final->listed = false;
-    replicas->evidence.ongoing = true;
+    evidence_mark_ongoing(&replicas->evidence);
     replicas->evidence.recent = true;
     replicas->evidence.began_ns = replicas->rows[3].row.start_ns;
     replicas->evidence.disk_losses[0].why = EVIDENCE_LOSS_DOWN;

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
-# Runs ./check on each change. A tag also builds the release and the image, and keeps them as artifacts of the run.
+# Runs ./check and the stages of ./check deep on each change, as parallel jobs. Once all have passed, a tag also builds
+# the release and the image, and keeps them as artifacts of the run.
 name: check
 on:
   push:
@@ -11,30 +12,40 @@ permissions:
 
 jobs:
   check:
+    name: ${{ matrix.stage }} on Debian ${{ matrix.debian }}
     runs-on: ubuntu-24.04
-    timeout-minutes: 45
+    timeout-minutes: 60
     strategy:
       fail-fast: false
       matrix:
-        debian: [12, 13]
+        # The formatters and the recorded instruction counts are those of Debian 12.
+        debian: [12]
+        stage: [check, release, sim, tidy, model, sdks, live, tsan, asan]
+        include:
+          - {debian: 13, stage: check}
     container:
       image: debian:${{ matrix.debian }}
       # Tests wait until orphaned processes are gone, so process 1 must reap them.
-      options: --init --shm-size 2g
+      # Others make namespaces and mounts, or trace processes.
+      options: --init --shm-size 2g --privileged
     steps:
       - name: Install git, without which the checkout is no clone
         run: |
           apt-get update
           apt-get install -y --no-install-recommends git ca-certificates
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - name: Randomize only 28 address bits, because the sanitizers of Debian 12 crash with 32
+        run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
-      - run: ./check
+      - run: ./check ${{ matrix.stage }}
+        env:
+          TIDEMARK_WERROR: ${{ matrix.debian == 12 && 'ON' || 'OFF' }}
       - if: failure()
         uses: actions/upload-artifact@v6
         with:
-          name: logs-debian-${{ matrix.debian }}
+          name: logs-${{ matrix.stage }}-debian-${{ matrix.debian }}
           path: build/check
 
   release:

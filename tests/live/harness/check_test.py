@@ -15,6 +15,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
+import yaml
+
 from lib import inheritance
 from lib.cluster import BUILD, DEADLINE, ROOT, main, wait_until
 from lib.processes import is_running
@@ -177,6 +179,13 @@ class ThisTree(unittest.TestCase):
         shown = subprocess.check_output([*CALLER, sys.executable, "-Bc", script], text=True, timeout=DEADLINE,
                                         env={**os.environ, "PYTHONPATH": os.path.join(ROOT, "tests", "live")})
         self.assertEqual(shown.split(), NOTHING_INHERITED)
+
+    def test_a_release_waits_for_every_stage(self):
+        usage = subprocess.check_output([Path(ROOT, "check"), "--help"], text=True, timeout=DEADLINE)
+        jobs = yaml.safe_load(Path(ROOT, ".github/workflows/check.yaml").read_text())["jobs"]
+        self.assertCountEqual(jobs.pop("check")["strategy"]["matrix"]["stage"],
+                              ["check", *re.findall(r"^ +(\w+) +deep ", usage, re.M)])
+        self.assertEqual({job["needs"] for job in jobs.values()}, {"check"})
 
     def test_every_test_has_a_label_that_a_stage_runs(self):
         chosen = "|".join(re.findall(r"run_ctest \w+ [\w-]+ -L '(.*?)'", Path(ROOT, "check").read_text()))

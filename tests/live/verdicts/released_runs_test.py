@@ -78,5 +78,10 @@ class Release040(Release030):
     lost_by_kill = 20
 
 
+class Release050(Release030):
+    folder = "runs-0.5.0"
+    lost_by_kill = 16
+
+
 if __name__ == "__main__":
     main()

@@ -66,6 +66,7 @@ class Debian12(unittest.TestCase):
         self.follow_the_first_failover()
         checked = self.shell("check", "./check")
         self.assertRegex(checked, r"\n[1-9]\d* passed, 0 failed, \d+ skipped\n$")
+        self.assertNotRegex(checked, r"skipped.*(installed|npm ci)")
         print(f"Debian {self.release}: {checked.splitlines()[-1]}")
         installed = self.shell("deep", "./check release")  # each stage of `deep` installs the packages of all
         self.assertNotIn("npm ci failed", checked + installed)

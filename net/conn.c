@@ -126,6 +126,14 @@ static bool reads_into_h1(const struct conn *conn)
     return (conn->life.state == CONN_SNIFF || conn->life.state == CONN_HTTP1) && !conn->h1.deaf;
 }
 
+/* Sends the alert and closes. After a fatal error, no response and no close_notify may follow. */
+static void abort_tls(struct conn *conn)
+{
+    tls_drain(&conn->tls, &conn->tcp.out);
+    tcp_send_last(&conn->tcp);
+    conn_close(conn);
+}
+
 /* Decrypts into whatever reads now. False when the session is over. */
 static bool pump_tls(struct conn *conn)
 {
@@ -139,6 +147,8 @@ static bool pump_tls(struct conn *conn)
         if (!at)
             continue; /* refused: deaf from now on */
         enum tls_outcome outcome = tls_read(&conn->tls, at, room, &len);
+        if (outcome == TLS_BROKEN)
+            abort_tls(conn);
         if (outcome != TLS_OPEN)
             return false;
         if (len == 0)
@@ -326,7 +336,7 @@ static void conn_fill(struct tcp *tcp)
         conn_tell_turns(conn);
     if (!conn->has_tls)
         return;
-    if (conn->plain.len && !tls_write(&conn->tls, buf_view(&conn->plain))) {
+    if (conn->plain.len && !tls_write(&conn->tls, buf_view(&conn->plain), &tcp->out)) {
         conn_close(conn);
         return;
     }
@@ -373,6 +383,8 @@ static void conn_flushed(struct tcp *tcp)
             if (conn->has_tls && h1_wants_input(&conn->h1) && !pump_tls(conn))
                 client_ended(conn);
             tcp->loop->again = true;
+            if (conn->life.state == CONN_CLOSED)
+                return;
         }
         if ((conn->h1.finished || conn->h1.broken) && sent) { /* earlier answers must arrive */
             linger(conn);

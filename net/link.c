@@ -261,7 +261,7 @@ static void fill(struct tcp *tcp)
         h2_fill(&conn->h2, conn->has_tls ? &conn->plain : &tcp->out, TCP_FILL_BYTES);
     if (!conn->has_tls)
         return;
-    conn->tls_broken |= !tls_write(&conn->tls, buf_view(&conn->plain));
+    conn->tls_broken |= !tls_write(&conn->tls, buf_view(&conn->plain), &tcp->out);
     buf_reset(&conn->plain);
     tls_drain(&conn->tls, &tcp->out);
 }

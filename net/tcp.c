@@ -296,6 +296,12 @@ void tcp_finish(struct tcp *tcp)
     tcp_wake(tcp);
 }
 
+void tcp_send_last(struct tcp *tcp)
+{
+    if (!tcp->closing && !tcp->write_busy && tcp->out.len > 0)
+        (void)send(descriptor_of(tcp), tcp->out.at, tcp->out.len, MSG_NOSIGNAL);
+}
+
 /* ---- Addresses ---- */
 
 bool tcp_split_address(const char *text, struct tcp_name *ret)

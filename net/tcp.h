@@ -68,6 +68,8 @@ void tcp_read(struct tcp *tcp, bool on);
 void tcp_wake(struct tcp *tcp);
 /* Sends what is queued, then says that no more comes; reading goes on. */
 void tcp_finish(struct tcp *tcp);
+/* Offers `out` to the kernel once, without waiting. Only tcp_close may follow. */
+void tcp_send_last(struct tcp *tcp);
 void tcp_close(struct tcp *tcp);
 /* Whether the other side has closed, although input may still be unread. Asks the kernel. */
 bool tcp_has_ended(const struct tcp *tcp);

@@ -168,6 +168,7 @@ bool certificate_load_authority(const char *directory, const char *name, const c
     bool good = found.x509 != NULL && found.key != NULL &&
                 X509_check_private_key(found.x509, found.key) == 1 &&
                 EVP_PKEY_is_a(found.key, "EC") && X509_get0_subject_key_id(found.x509) != NULL &&
+                X509_cmp_current_time(X509_get0_notBefore(found.x509)) < 0 &&
                 ASN1_TIME_diff(&days_left, &seconds, NULL, X509_get0_notAfter(found.x509)) == 1 &&
                 days_left > ISSUED_DAYS;
     ERR_clear_error();

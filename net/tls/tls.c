@@ -143,18 +143,22 @@ enum tls_outcome tls_read(struct tls *tls, uint8_t *to, size_t len, size_t *ret_
     return status == 1 ? TLS_OPEN : outcome_of(tls, status);
 }
 
-bool tls_write(struct tls *tls, struct bytes plain)
+/* Drains after each record, because a memory BIO never shrinks, and BIO_reset clears all of it. */
+bool tls_write(struct tls *tls, struct bytes plain, struct buf *to)
 {
-    size_t written = 0;
-    if (plain.len == 0)
-        return true;
-    ERR_clear_error();
-    /* Memory takes all of it, or the session is broken. */
-    if (SSL_write_ex(tls->ssl, plain.at, plain.len, &written) != 1) {
+    enum { RECORD_BYTES = SSL3_RT_MAX_PLAIN_LENGTH, RECORD_OVERHEAD_BYTES = 32 };
+    if (plain.len > RECORD_BYTES)
+        (void)buf_reserve(to, plain.len + (plain.len / RECORD_BYTES + 1) * RECORD_OVERHEAD_BYTES);
+    for (size_t at = 0, written = 0; at < plain.len; at += written) {
+        size_t len = plain.len - at < RECORD_BYTES ? plain.len - at : RECORD_BYTES;
         ERR_clear_error();
-        return false;
+        if (SSL_write_ex(tls->ssl, plain.at + at, len, &written) != 1) {
+            ERR_clear_error();
+            return false;
+        }
+        tls_drain(tls, to);
     }
-    return written == plain.len;
+    return true;
 }
 
 void tls_finish(struct tls *tls)

@@ -53,8 +53,9 @@ enum tls_outcome tls_handshake(struct tls *tls);
 /* Decrypts what it can of what has been received; 0 bytes with TLS_OPEN: more has to be received
  * first. */
 enum tls_outcome tls_read(struct tls *tls, uint8_t *to, size_t len, size_t *ret_len);
-/* Encrypts all of it. */
-bool tls_write(struct tls *tls, struct bytes plain);
+/* Encrypts all of it, and appends the records to `to`. False: the session is broken. */
+bool tls_write(struct tls *tls, struct bytes plain, struct buf *to);
+/* Queues close_notify. OpenSSL forbids that in a broken session. */
 void tls_finish(struct tls *tls);
 /* Moves what is to be sent to the end of `to`. */
 void tls_drain(struct tls *tls, struct buf *to);

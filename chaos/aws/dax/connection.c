@@ -300,7 +300,8 @@ static void send_answer(struct connection *connection)
         dax_note_refusal(connection->node->cluster->region);
     if (tcp->out.cap == 0)
         tcp->out = loop_take_buf(tcp->loop);
-    bool good = connection->tls.ssl == NULL || tls_write(&connection->tls, buf_view(&call->answer));
+    bool good = connection->tls.ssl == NULL ||
+                tls_write(&connection->tls, buf_view(&call->answer), &tcp->out);
     if (connection->tls.ssl == NULL)
         buf_append_bytes(&tcp->out, buf_view(&call->answer));
     if (!good)

@@ -7,14 +7,20 @@
 #include <stdint.h>
 
 #include <cmocka.h>
+#include <openssl/buffer.h>
+#include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <unistd.h>
 
+#include "conflict/base/alloc.h"
+#include "net/exchange.h"
 #include "net/server.h"
+#include "net/tls/certificate.h"
 #include "net/tls/tls.h"
 #include "tests/lib/net_raw.h"
+#include "tests/lib/scratch.h"
 
 static char key_file[] = "/tmp/tidemark_key_XXXXXX";
 static char certificate_file[] = "/tmp/tidemark_cert_XXXXXX";
@@ -55,6 +61,8 @@ static int remove_certificate(void **state)
 struct fixture {
     struct loop loop;
     struct server *server;
+    bool holds; /* the server leaves a request in `held`, without a response */
+    struct exchange *held;
     /* The client. */
     SSL_CTX *context;
     SSL *ssl;
@@ -66,8 +74,11 @@ struct fixture {
 
 static void on_request(void *context, struct exchange *exchange)
 {
-    (void)context;
-    exchange_respond(exchange, 200, NULL, 0, exchange_request(exchange)->body);
+    struct fixture *f = context;
+    if (f->holds)
+        f->held = exchange;
+    else
+        exchange_respond(exchange, 200, NULL, 0, exchange_request(exchange)->body);
 }
 
 static void start(struct fixture *f, int version_max, const char *alpn)
@@ -75,7 +86,7 @@ static void start(struct fixture *f, int version_max, const char *alpn)
     char error[300];
     struct server_limits limits = server_limits_default();
     struct server_tls tls = {.certificate_file = certificate_file, .key_file = key_file};
-    struct server_handler handler = {.request = on_request};
+    struct server_handler handler = {.request = on_request, .context = f};
     *f = (struct fixture){0};
     loop_init(&f->loop);
     f->server =
@@ -191,6 +202,80 @@ static void test_refused_handshakes(void **state)
     stop(&f);
 }
 
+static void start_with_held_request(struct fixture *f)
+{
+    static const char request[] = "GET / HTTP/1.1\r\nHost: h\r\n\r\n";
+    start(f, TLS1_3_VERSION, NULL);
+    f->holds = true;
+    raw_until(&f->loop, pump(f));
+    SSL_write(f->ssl, request, sizeof(request) - 1);
+    raw_until(&f->loop, (pump(f), f->held != NULL));
+}
+
+static void test_a_large_response_leaves_no_large_buffer(void **state)
+{
+    (void)state;
+    static const uint8_t body[1000000];
+    struct fixture f;
+    BUF_MEM *kept = NULL;
+    start_with_held_request(&f);
+    const struct tls *tls = f.held->host->tls;
+    exchange_respond(f.held, 200, NULL, 0, bytes_make(body, sizeof(body)));
+    raw_until(&f.loop, (pump(&f), f.plain.len > sizeof(body)));
+    BIO_get_mem_ptr(tls->out, &kept);
+    assert_in_range(kept->max, 1, 2 * SSL3_RT_MAX_PLAIN_LENGTH);
+    stop(&f);
+}
+
+static void test_close_notify_still_gets_its_response(void **state)
+{
+    (void)state;
+    struct fixture f;
+    start_with_held_request(&f);
+    SSL_shutdown(f.ssl);
+    raw_until(&f.loop, (pump(&f), exchange_abandoned(f.held)));
+    exchange_respond(f.held, 200, NULL, 0, BYTES_NONE);
+    raw_until(&f.loop, plain_has(&f, "200 OK"));
+    stop(&f);
+}
+
+static void test_a_damaged_record_ends_the_connection_with_an_alert(void **state)
+{
+    (void)state;
+    static const uint8_t record[5 + 32] = {SSL3_RT_APPLICATION_DATA, 3, 3, 0, 32};
+    struct fixture f;
+    start_with_held_request(&f);
+    raw_send_bytes(f.raw, bytes_make(record, sizeof(record)));
+    raw_until(&f.loop, f.raw->ended);
+    ERR_clear_error();
+    pump(&f);
+    assert_int_equal(ERR_GET_REASON(ERR_get_error()), SSL_R_SSLV3_ALERT_BAD_RECORD_MAC);
+    exchange_respond(f.held, 200, NULL, 0, BYTES_NONE);
+    stop(&f);
+}
+
+static bool keeps_authority(int from_days, int to_days)
+{
+    char directory[] = "/tmp/tidemark_ca_XXXXXX";
+    struct certificate made cleanup(certificate_deinit) = certificate_new_authority("test");
+    struct certificate found cleanup(certificate_deinit) = {0};
+    X509_time_adj_ex(X509_getm_notBefore(made.x509), from_days, 0, NULL);
+    X509_time_adj_ex(X509_getm_notAfter(made.x509), to_days, 0, NULL);
+    X509_sign(made.x509, made.key, EVP_sha256());
+    assert_true(certificate_save(&made, mkdtemp(directory), "crt", "key", NULL));
+    bool kept = certificate_load_authority(directory, "crt", "key", &found);
+    remove_directory(directory);
+    return kept;
+}
+
+static void test_only_a_valid_authority_is_kept(void **state)
+{
+    (void)state;
+    assert_true(keeps_authority(-1, 3000));
+    assert_false(keeps_authority(-1, 100));
+    assert_false(keeps_authority(1, 3000));
+}
+
 static void test_an_encrypted_key_is_refused(void **state)
 {
     (void)state;
@@ -227,6 +312,10 @@ int main(void)
         cmocka_unit_test(test_requests),
         cmocka_unit_test(test_alpn_chooses_http2),
         cmocka_unit_test(test_refused_handshakes),
+        cmocka_unit_test(test_a_large_response_leaves_no_large_buffer),
+        cmocka_unit_test(test_close_notify_still_gets_its_response),
+        cmocka_unit_test(test_a_damaged_record_ends_the_connection_with_an_alert),
+        cmocka_unit_test(test_only_a_valid_authority_is_kept),
         cmocka_unit_test(test_an_encrypted_key_is_refused),
         cmocka_unit_test(test_a_client_sends_the_server_name),
     };

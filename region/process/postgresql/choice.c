@@ -26,14 +26,6 @@ struct probe {
     int64_t timeline;
 };
 
-/* The server, the database or the role has no free connection. That passes by itself. libpq gives
- * no SQLSTATE for a failed connection. */
-static bool is_crowded(const char *message)
-{
-    return strstr(message, "too many clients") || strstr(message, "too many connections") ||
-           strstr(message, "remaining connection slots");
-}
-
 static enum probe_finding examine(struct probe *probe)
 {
     uint64_t began_ms = deadline_now_ms();
@@ -42,10 +34,9 @@ static enum probe_finding examine(struct probe *probe)
     if (pq.status(session) != CONNECTION_OK) {
         if (strstr(pq.errorMessage(session), "unsupported startup parameter")) /* PgBouncer */
             return PROBE_POOLER;
-        if (is_crowded(pq.errorMessage(session)))
-            return PROBE_SILENT;
         bool quick = deadline_now_ms() - began_ms < REFUSAL_MS_MAX;
-        return quick && session_ping(probe->source, probe->host) ? PROBE_REFUSED : PROBE_SILENT;
+        return quick && session_is_refused(probe->source, probe->host) ? PROBE_REFUSED
+                                                                       : PROBE_SILENT;
     }
     if (!session_number(session, "SELECT pg_backend_pid()", &process))
         return PROBE_SILENT;
@@ -74,7 +65,7 @@ static void refuse_unfit(const struct probe *probe)
                      NULL);
     /* Older servers refuse our settings, and give no version. */
     if (probe->finding == PROBE_REFUSED &&
-        strstr(pq.errorMessage(probe->session), "\"idle_session_timeout\""))
+        strstr(pq.errorMessage(probe->session), "idle_session_timeout"))
         session_exit(log, STORE_EXIT_REFUSED, "the server must be PostgreSQL 14 or newer", NULL);
 }
 

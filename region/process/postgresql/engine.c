@@ -206,6 +206,26 @@ static bool create_missing(const struct postgresql_store *self)
     return !number_at(found, 1);
 }
 
+/* Gives the tables a replica identity, without which a publication forbids UPDATE and DELETE. An
+ * older store still opens if that fails, as while pg_dump has locked its tables. */
+static void add_replica_identities(const struct postgresql_store *self)
+{
+    enum { LOCK_MS_MAX = 2000 }; /* an autovacuum gives way after 1 s */
+    PGresult *missing cleanup(result_clear) = run(self, ROWS_MISSING_IDENTITIES);
+    if (pq.getisnull(missing, 0, 0))
+        return;
+    run_formatted(self, "SAVEPOINT identities; SET LOCAL lock_timeout = %d", LOCK_MS_MAX);
+    PGresult *result cleanup(result_clear) = pq.exec(self->writing, pq.getvalue(missing, 0, 0));
+    if (pq.resultStatus(result) == PGRES_COMMAND_OK)
+        return;
+    struct buf reason cleanup(buf_deinit) = {0};
+    session_append_message(&reason, pq.errorMessage(self->writing));
+    log_line(self->source.log, TRACE_WARN,
+             "store: the tables have no replica identity, and the next start tries again: %s",
+             buf_text(&reason));
+    run_formatted(self, "ROLLBACK TO identities");
+}
+
 static _Noreturn void refuse_missing_tables(const struct postgresql_store *self)
 {
     struct buf text = {0};
@@ -228,7 +248,7 @@ static _Noreturn void refuse_lost_groups(const struct postgresql_store *self)
                " was durable. Name the server, the database and the --store-name that have "
                "them. To go on "
                "without them, as after restoring a backup, delete %s. If the Region has strong "
-               "tables, read \"Backups of the server\" in the manual first",
+               "tables, read \"Restore the server from a backup\" in the manual first",
                self->source.schema, (int)self->server.len, (const char *)self->server.at,
                self->done, self->file.record.durable, self->file.path);
     buf_append_u8(&text, 0);
@@ -249,6 +269,7 @@ static int64_t claim(struct postgresql_store *self, bool needs_all_groups)
     self->done = (uint64_t)number_at(row, 1);
     if (needs_all_groups && self->done < self->file.record.durable)
         refuse_lost_groups(self);
+    add_replica_identities(self);
     self->done++;
     run_formatted(self, "UPDATE groups SET done = %" PRIu64 ", owner = %" PRId64 "; COMMIT",
                   self->done, self->lease.owner);

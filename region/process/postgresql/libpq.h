@@ -37,11 +37,13 @@
     X(pipelineSync)                                                                                \
     X(port)                                                                                        \
     X(prepare)                                                                                     \
+    X(reset)                                                                                       \
     X(resultErrorField)                                                                            \
     X(resultErrorMessage)                                                                          \
     X(resultStatus)                                                                                \
     X(sendQueryPrepared)                                                                           \
     X(serverVersion)                                                                               \
+    X(setErrorVerbosity)                                                                           \
     X(setNoticeReceiver)                                                                           \
     X(setnonblocking)                                                                              \
     X(socket)                                                                                      \

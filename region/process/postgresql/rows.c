@@ -37,6 +37,13 @@ const char ROWS_CREATE[] =
     "WITH (vacuum_truncate = off);"
     "INSERT INTO groups VALUES (1, 0, 0)";
 
+/* An index with an expression cannot be the identity. FULL adds to the WAL only under
+ * `wal_level = logical`. Partitions do not inherit it. */
+const char ROWS_MISSING_IDENTITIES[] =
+    "SELECT string_agg(format('ALTER TABLE %s REPLICA IDENTITY FULL', oid::regclass), ';') "
+    "FROM pg_class WHERE relreplident = 'd' AND "
+    "oid = ANY ('groups'::regclass || ARRAY(SELECT relid FROM pg_partition_tree('rows')))";
+
 const struct rows_statement ROWS_GET = {
     "get", "SELECT (SELECT v FROM rows WHERE k = substr(key, 1, 2500) AND " REST_HASH " = "
            "CASE WHEN length(key) <= 2500 THEN '' ELSE sha256(substr(key, 2501)) END) "

@@ -13,6 +13,8 @@ enum { ROWS_LAYOUT = 1, ROWS_PARAMETERS_MAX = 6 };
 
 /* Makes the tables in the current schema. */
 extern const char ROWS_CREATE[];
+/* Selects the statements that give the tables a replica identity, or NULL if all have one. */
+extern const char ROWS_MISSING_IDENTITIES[];
 
 struct rows_statement {
     const char *name, *text;

@@ -241,10 +241,22 @@ PGconn *session_connect(const struct session_source *source, uint32_t host)
     return session;
 }
 
-bool session_ping(const struct session_source *source, uint32_t host)
+/* libpq gives a failed login's SQLSTATE only within its message, and only if the verbosity was set
+ * before. PQreset then connects with the time-outs that PQconnectPoll would ignore. */
+bool session_is_refused(const struct session_source *source, uint32_t host)
 {
+    static const char too_many_connections[] = ":  53300\n", invalid_password[] = ":  28P01\n";
     const struct session_keywords keywords = keywords_of(source, host);
-    return pq.pingParams(keywords.names, keywords.values, 1) == PQPING_OK;
+    PGconn *session = pq.connectStartParams(keywords.names, keywords.values, 1);
+    check(session != NULL);
+    pq.setErrorVerbosity(session, PQERRORS_SQLSTATE);
+    pq.reset(session);
+    const char *message = pq.errorMessage(session);
+    bool refused = pq.status(session) != CONNECTION_OK && !strstr(message, too_many_connections) &&
+                   (strstr(message, invalid_password) || /* a ping would try it a third time */
+                    pq.pingParams(keywords.names, keywords.values, 1) == PQPING_OK);
+    pq.finish(session);
+    return refused;
 }
 
 /* ---- Results ---- */

@@ -33,8 +33,9 @@ void session_source_deinit(struct session_source *source);
 
 /* Never NULL: pq.status tells whether it is connected. Warnings of the server go to the log. */
 PGconn *session_connect(const struct session_source *source, uint32_t host);
-/* Whether a server runs there that takes connections, if not ours. */
-bool session_ping(const struct session_source *source, uint32_t host);
+/* After a failed login: tries again, and returns whether a server refuses it for a lasting reason.
+ * A server that is starting, or has no free connection, does not. */
+bool session_is_refused(const struct session_source *source, uint32_t host);
 /* Runs statements. The last one must give one integer, or NULL for 0. False: pq.errorMessage. */
 bool session_number(PGconn *session, const char *statements, int64_t *ret);
 /* The SQLSTATE of a result, or "". */

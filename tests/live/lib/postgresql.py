@@ -95,6 +95,7 @@ def side_by_side(function, subjects):
 
 class Server:
     wrapper = ()  # a command that executes the server, with the test's own rights
+    variables: dict[str, str] = {}  # of the server's environment
 
     def __init__(self, data, settings):
         self.data, self.settings = data, dict(settings)
@@ -148,8 +149,8 @@ class Server:
         self.configure(port=port)
         with open(self.data + ".log", "ab") as log:
             self.process = warden.start([*self.wrapper, f"{PROGRAMS}/postgres", "-D", self.data], stdout=log,
-                                        stderr=log, cwd="/", env=environment(), start_new_session=True,
-                                        **({} if self.wrapper else unprivileged()))
+                                        stderr=log, cwd="/", env=environment(**self.variables),
+                                        start_new_session=True, **({} if self.wrapper else unprivileged()))
         wait_until(f"the server in {self.data} starts", lambda: self.process.poll() is not None or self._is_ready())
         if self.process.poll() is not None:
             self.kill()

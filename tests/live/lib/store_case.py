@@ -37,12 +37,11 @@ def shared_servers():
                        "-subj", "/CN=127.0.0.1", "-keyout", f"{data}/{name}.key", "-out", f"{data}/{name}.crt")
     with open(f"{data}/pg_hba.conf", "w") as rules:
         rules.write("hostssl all guarded 127.0.0.1/32 scram-sha-256\n"
-                    f"host all {postgresql.USER},powerless,crowded 127.0.0.1/32 trust\n")
+                    f"host all {postgresql.USER},powerless 127.0.0.1/32 trust\n")
     servers.primary.configure(ssl="on")
     wait_until("the server speaks TLS", lambda: servers.psql("SHOW ssl") == "on")
     servers.psql("CREATE ROLE guarded LOGIN PASSWORD 'right-secret'", "GRANT CREATE ON DATABASE postgres TO guarded",
-                 "CREATE ROLE powerless LOGIN", "CREATE ROLE crowded LOGIN CONNECTION LIMIT 0",
-                 "GRANT CREATE ON DATABASE postgres TO crowded")
+                 "CREATE ROLE powerless LOGIN")
     return servers
 
 

@@ -360,12 +360,46 @@ class Access(Case):
         self.refused(self.region(self.shared.url("powerless")), "permission denied")
 
     def test_server_without_a_free_connection(self):
-        """Unlike a wrong password, that passes by itself. A spare must not end for good because of it."""
-        region = self.region(self.shared.url("crowded")).launch()
-        wait_until("it was refused for a while", lambda: region.exits or
-                   self.shared.primary.log().count('too many connections for role "crowded"') > 20, poll=0.2)
-        self.shared.psql("ALTER ROLE crowded CONNECTION LIMIT -1")
+        """Unlike a wrong password, that passes by itself. A spare must not end for good because of it.
+        The server speaks German, for which a locale needs only the name."""
+        servers = Servers(settings={"lc_messages": "de_DE.utf8"})
+        os.symlink("/usr/lib/locale/C.utf8", os.path.join(servers.directory, "de_DE.utf8"))
+        servers.primary.variables = {"LOCPATH": servers.directory}
+        self.enterContext(servers).psql("CREATE ROLE crowded LOGIN CONNECTION LIMIT 0",
+                                        "GRANT CREATE ON DATABASE postgres TO crowded")
+        region = self.region(servers.url("crowded")).launch()
+        wait_until("it was refused for a while",
+                   lambda: region.exits or servers.primary.log().count("crowded") > 40, poll=0.2)
+        self.assertNotIn(NEEDS_A_PERSON, region.exits, region.log())
+        servers.psql("ALTER ROLE crowded CONNECTION LIMIT -1")
         region.wait_ready().client().create(TABLE)
+
+    def make_store_as_in_0_5_0(self, servers):
+        servers.psql(*(f"ALTER TABLE {self.schema}.{table} REPLICA IDENTITY DEFAULT"
+                       for table in ("groups", "rows", "rows_items", "rows_queues", "rows_others")))
+
+    def test_publication_for_all_tables(self):
+        servers = self.enterContext(Servers(settings={"wal_level": "logical"}))
+        region = self.serving(servers.url(), again=False)
+        servers.psql("CREATE PUBLICATION everything FOR ALL TABLES")
+        for version in (1, 2):
+            region.client().put(TABLE, pk="a", version=version)
+        region.end()
+        self.make_store_as_in_0_5_0(servers)
+        client = region.start(again=False).client()
+        self.assertEqual(client.scan(TABLE), [item(pk="a", version=2)])
+        client.delete(TABLE, pk="a")
+        self.assertEqual(client.scan(TABLE), [])
+
+    def test_older_store_opens_during_a_backup(self):
+        """A prepared transaction holds the lock that pg_dump takes."""
+        servers = self.enterContext(Servers(settings={"max_prepared_transactions": 1}))
+        region = self.serving(servers.url(), again=False)
+        region.end()
+        self.make_store_as_in_0_5_0(servers)
+        servers.psql(f"BEGIN; LOCK {self.schema}.rows IN ACCESS SHARE MODE; PREPARE TRANSACTION 'backup'")
+        region.start(again=False).client().put(TABLE, pk="a")
+        self.assertIn("no replica identity", region.log())
 
     def guarded(self, password, authority="server"):
         path = os.path.join(warden.directory("tidemark-password-"), "passwords")

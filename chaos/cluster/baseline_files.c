@@ -30,6 +30,9 @@
 #define LOGS "[0-9]*.log"
 
 enum { HELD_OPEN_MAX = 512, COPY_STEP_BYTES = 1 << 30 };
+/* Below LOW_SPACE_BYTES, a reset counts its space. A file may take FILE_SLACK_BYTES beyond its
+ * size, for whole blocks and for the files that a starting Region adds. */
+enum { LOW_SPACE_BYTES = 256 * 1024 * 1024, FILE_SLACK_BYTES = 16 * 1024 };
 
 static const struct baseline_names {
     const char *directory, *mark;
@@ -44,7 +47,9 @@ struct file_pass {
     struct baseline_files *files;
     enum baseline_level level; /* of the baseline that the pass works on */
     bool restoring;
+    bool low_space;
     uint64_t log_bytes;
+    off_t needed_bytes; /* that a reset writes, less those that it frees */
     char failed[NAME_MAX + 1];
 };
 
@@ -160,7 +165,7 @@ static bool remove_file(struct file_pass *pass, int directory, int unused, const
         return errno == ENOENT;
     if (S_ISDIR(status.st_mode))
         return true;
-    if (status.st_nlink == 1 && status.st_size > 0 &&
+    if (!pass->low_space && status.st_nlink == 1 && status.st_size > 0 &&
         removed->len < baseline_files_open_max() * sizeof(int)) {
         int file = openat(directory, name, O_PATH | O_NOFOLLOW | O_CLOEXEC);
         if (file >= 0)
@@ -316,6 +321,52 @@ static bool sync_data_directory(struct file_pass *pass, int data, int unused, co
            (each_entry(pass, directory, unused, sync_data_directory) && sync_file(directory));
 }
 
+/* ---- Space ---- */
+
+/* Counts the baseline's files that are copied, or that a starting Region writes anew. */
+static bool count_written(struct file_pass *pass, int parent, int unused, const char *name)
+{
+    struct stat status;
+    int directory cleanup(file_close) = open_directory(parent, name);
+    if (directory >= 0)
+        return each_entry(pass, directory, unused, count_written);
+    if (!is_shared(pass, name) && fstatat(parent, name, &status, 0) == 0)
+        pass->needed_bytes += status.st_size + FILE_SLACK_BYTES;
+    return true;
+}
+
+/* Subtracts the files of a store that share no blocks with a baseline. */
+static bool count_freed(struct file_pass *pass, int store, int unused, const char *name)
+{
+    struct stat status;
+    if (fstatat(store, name, &status, AT_SYMLINK_NOFOLLOW) == 0 && S_ISREG(status.st_mode) &&
+        status.st_nlink == 1)
+        pass->needed_bytes -= status.st_size;
+    int member cleanup(file_close) = open_member(store, name);
+    return member < 0 || each_entry(pass, member, unused, count_freed);
+}
+
+static bool count_freed_data(struct file_pass *pass, int data, int unused, const char *name)
+{
+    int store cleanup(file_close) = holds_data(name) ? open_directory(data, name) : -1;
+    return store < 0 || each_entry(pass, store, unused, count_freed);
+}
+
+/* Checks that a reset fits the disk, since one that fails halfway ends the cluster. It tries to
+ * allocate the space, because root may use more than is reported as free. */
+static bool has_space_for_reset(struct file_pass *pass, int data)
+{
+    if (!count_written(pass, data, -1, levels[pass->level].directory) ||
+        !each_entry(pass, data, -1, count_freed_data))
+        return false;
+    if (pass->needed_bytes <= 0)
+        return true;
+    int trial cleanup(file_close) = openat(data, DRAFT, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+    if (trial >= 0 && unlinkat(data, DRAFT, 0) == 0)
+        errno = posix_fallocate(trial, 0, pass->needed_bytes);
+    return errno != ENOSPC && errno != EDQUOT;
+}
+
 /* ---- The steps ---- */
 
 static bool take(struct file_pass *pass, int data)
@@ -343,6 +394,8 @@ static bool mark(struct file_pass *pass, int data)
     struct baseline_files *files = pass->files;
     if (faccessat(data, names->directory, X_OK, 0) != 0)
         return fail(pass, names->directory);
+    if (pass->low_space && !has_space_for_reset(pass, data))
+        return false;
     if (files->durable && !files->synced[pass->level] &&
         !(sync_tree(pass, data, -1, names->directory) && sync_file(data)))
         return fail(pass, names->directory);
@@ -400,7 +453,9 @@ static bool run(struct baseline_files *files, enum baseline_level level,
                 bool (*step)(struct file_pass *pass, int data), const char *failure,
                 struct buf *error)
 {
-    struct file_pass pass = {.files = files, .level = level};
+    struct file_pass pass = {.files = files,
+                             .level = level,
+                             .low_space = file_free_bytes(files->data) < LOW_SPACE_BYTES};
     int data cleanup(file_close) = open_directory(AT_FDCWD, files->data);
     if (data >= 0 && step(&pass, data))
         return true;

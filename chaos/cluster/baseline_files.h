@@ -48,7 +48,7 @@ bool baseline_files_mark(struct baseline_files *files, struct buf *error);
 /* After baseline_files_mark, when no Region runs. False: the mark stays. */
 bool baseline_files_restore(struct baseline_files *files, struct buf *error);
 /* Freeing a file's blocks takes time in proportion to its size. So removed files are kept open,
- * and this call has them closed by another thread. */
+ * unless space is short. This call has them closed by another thread. */
 void baseline_files_release(struct baseline_files *files, struct loop *loop);
 /* Returns how many removed files may be kept open. */
 uint32_t baseline_files_open_max(void);

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <stdio.h>
+#include <sys/statvfs.h>
 #include <unistd.h>
 
 /* Keeps the errno of the first failure. */
@@ -46,6 +47,14 @@ bool file_replace(const char *path, const char *text)
     buf_printf(&draft, "%s.new", path);
     return write_file(buf_text(&draft), bytes_text(text), true) &&
            rename(buf_text(&draft), path) == 0;
+}
+
+uint64_t file_free_bytes(const char *path)
+{
+    struct statvfs disk;
+    if (statvfs(path, &disk) != 0 || disk.f_blocks == 0) /* ramfs has no size */
+        return UINT64_MAX;
+    return (uint64_t)disk.f_bavail * disk.f_frsize;
 }
 
 bool file_write_all(int fd, const void *at, size_t len)

@@ -12,6 +12,9 @@ bool file_write(const char *path, struct bytes text);
 /* A reader sees the old text or the new one, whole, also after a power cut. */
 bool file_replace(const char *path, const char *text);
 
+/* Returns the free space of the disk that holds `path`, as `df` does. UINT64_MAX: it is unknown. */
+uint64_t file_free_bytes(const char *path);
+
 /* Goes on after a partial write or a signal. It may be called between fork and exec. */
 bool file_write_all(int fd, const void *at, size_t len);
 /* Takes a negative descriptor, and keeps errno. Also for cleanup(). */

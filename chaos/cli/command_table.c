@@ -113,9 +113,9 @@ const struct command command_table[] = {
 
     {"health", "tell whether a cluster is ready",
      "Tells whether the cluster has started and is not stopping. Faults, such as a killed Region, "
-     "do not change the answer.\v"
+     "do not change the answer. A full disk adds a warning.\v"
      "Exit code: 0 ready, 1 not ready or no cluster, 2 not understood.",
-     .sentence = "$state\n", .run = health_command},
+     .render = render_health, .run = health_command},
 
     {"status", "show Regions, links, lag and conflicts",
      "Shows the Regions, their links, the lag of replication and the conflicts.\v" EXIT_CODES,

@@ -34,6 +34,7 @@
 #include "chaos/control/monitor/explore_api.h"
 #include "chaos/control/monitor/recorder.h"
 #include "chaos/tables/load.h"
+#include "chaos/verdict/journal/folder.h"
 #include "chaos/verdict/journal/writer.h"
 #include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
@@ -92,6 +93,8 @@ static bool lock_data(struct up *up, struct buf *error)
             "one, or choose another --data",
             up->data, len > 0 ? (int)strcspn(holder, "\n") : 1, len > 0 ? holder : "?");
     }
+    char *journal cleanup(text_release) = text_new("%s/" JOURNAL_DIRECTORY, up->data);
+    folder_trim(journal); /* before the first write, and also with --journal off */
     int len = snprintf(holder, sizeof(holder), "%d\n", (int)getpid());
     if (ftruncate(up->lock_fd, 0) != 0 || write(up->lock_fd, holder, (size_t)len) != len)
         return text_fail(error, "data directory %s can't be written: %s", up->data,

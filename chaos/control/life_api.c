@@ -1,14 +1,29 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Serves the routes about the cluster as a whole: its health, its front door, its baseline, its
  * reset and its stop. The health does not depend on the Regions: a Region that a test has killed
- * must not make a container unhealthy. */
+ * must not make a container unhealthy. A full disk is only a warning, because a liveness probe
+ * would end a cluster that still serves reads. */
 
 #include <unistd.h>
 
 #include "chaos/base/os/identity.h"
+#include "chaos/base/text/file.h"
 #include "chaos/cluster/door/door_route.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/routes.h"
+
+/* A store that has met a full disk needs about this much before it takes writes again. */
+enum { FREE_BYTES_MIN = 10 * 1024 * 1024 };
+
+void life_api_add_full_disk(const struct control *control, json_t *to)
+{
+    const char *path = control->cluster->data;
+    uint64_t free_bytes = file_free_bytes(path);
+    if (free_bytes < FREE_BYTES_MIN)
+        json_object_set_new(to, "full_disk",
+                            json_pack("{s:o*, s:I}", "path", json_string(path), "free_bytes",
+                                      (json_int_t)free_bytes));
+}
 
 static json_t *describe(const struct control *control, const char *state)
 {
@@ -20,6 +35,7 @@ static json_t *describe(const struct control *control, const char *state)
     if (control->cluster->stacks != NULL)
         json_object_set_new(health, "service_url",
                             json_string(stacks_url(control->cluster->stacks)));
+    life_api_add_full_disk(control, health);
     return cluster_tls_describe(&control->cluster->tls, health);
 }
 

@@ -1633,6 +1633,7 @@ components:
           type: [integer, "null"]
           description: The rows of the ledger that it has written itself, without copies and overtaken writes. Null
             without an answer.
+        disk_full: {type: boolean, description: Present if the last write to its store failed for lack of space.}
         denied_tables:
           type: array
           items: {type: string}
@@ -1647,6 +1648,7 @@ components:
       type: object
       required: [links, replication, groups]
       properties:
+        full_disk: {$ref: "#/components/schemas/FullDisk"}
         journal:
           description: The front door's journal since the start or the last reset. It is absent without a journal.
           type: object
@@ -1656,6 +1658,7 @@ components:
             bytes_max: {type: integer, description: The size at which it drops requests.}
             reach_ms: {type: integer, description: How far back from now it reaches.}
             full: {type: boolean, description: Whether it has dropped requests for lack of room.}
+            limited_by_disk: {type: boolean, description: "Whether the disk has lowered `bytes_max`, or refused rows."}
             judging:
               description: The progress of the report that is being made, if there is one.
               type: object
@@ -3474,6 +3477,15 @@ components:
         endpoint_port: {type: integer, description: The front door's port.}
         resets: {type: integer, description: The number of resets so far.}
         tls: {$ref: "#/components/schemas/Tls"}
+        full_disk: {$ref: "#/components/schemas/FullDisk"}
+
+    FullDisk:
+      description: Present while the data directory's disk has less than 10 MiB free. Writes may then fail.
+      type: object
+      required: [free_bytes]
+      properties:
+        path: {type: string, description: The data directory.}
+        free_bytes: {type: integer, description: The disk's free space.}
 
     Endpoint:
       description: Where the front door listens.

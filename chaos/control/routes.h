@@ -68,6 +68,8 @@ route_serve environment_api;
 route_serve forget_api;
 route_serve homes_api_rules, homes_api_change, homes_api_strays, homes_api_reset, homes_api_console;
 route_serve life_api_health, life_api_stop, life_api_endpoint, life_api_baseline, life_api_reset;
+/* Adds the member `full_disk` if the data directory's disk is full. */
+void life_api_add_full_disk(const struct control *control, json_t *to);
 route_serve moves_begin;
 route_serve openapi_serve;
 route_serve positions_api_converged, positions_api_rpo;

@@ -66,6 +66,7 @@ static json_t *describe_region(const struct region_process *region,
             add_name(json, "filling_tables", table->name);
     }
     (void)json_object_set(json, "copies", json_object_get(status->json, "copies"));
+    (void)json_object_set(json, "disk_full", json_object_get(status->json, "disk_full"));
     (void)json_object_update(json_object_get(json, "store"),
                              json_object_get(status->json, "store"));
     if (console) {
@@ -209,6 +210,7 @@ static void finish(void *context)
     json_t *status = describe(poll, poll->request->route->variant);
     if (monitor->describe_journal != NULL)
         json_object_set_new(status, "journal", monitor->describe_journal(monitor->context));
+    life_api_add_full_disk(poll->request->control, status);
     control_reply(poll->request, status);
     for (uint32_t i = 0; i < poll->region_count; i++)
         status_release(&poll->statuses[i]);

@@ -462,12 +462,32 @@ static void render_service(json_t *service, struct buf *to)
             buf_printf(to, "  %s\n", text(copy, "failure"));
 }
 
+/* Takes the status or the health. */
+static void render_full_disks(json_t *state, struct buf *to)
+{
+    json_t *disk = json_object_get(state, "full_disk");
+    if (disk != NULL)
+        buf_printf(to, "The disk of %s is full (%.1f MiB free), so writes may fail.\n",
+                   text(disk, "path"), (double)json_get_whole(disk, "free_bytes") / (1 << 20));
+    json_each(region, json_object_get(state, "regions"))
+        if (json_get_flag(region, "disk_full"))
+            buf_printf(to, "The last write in %s failed because its disk was full.\n",
+                       text(region, "name"));
+}
+
+void render_health(json_t *health, struct buf *to)
+{
+    buf_printf(to, "%s\n", text(health, "state"));
+    render_full_disks(health, to);
+}
+
 void render_status(json_t *status, struct buf *to)
 {
     json_t *groups = json_object_get(status, "groups"), *links = json_object_get(status, "links");
     json_t *replication = json_object_get(status, "replication");
     render_regions(json_object_get(status, "regions"), to);
     render_notes(status, to);
+    render_full_disks(status, to);
     if (json_object_get(status, "faults") != NULL)
         buf_append_text(to, "\nFAULTS\n");
     render_faults(status, to);

@@ -10,6 +10,7 @@
 
 #include "conflict/base/bytes.h"
 
+void render_health(json_t *health, struct buf *to);
 void render_status(json_t *status, struct buf *to);
 void render_conflicts(json_t *conflicts, struct buf *to);
 /* For an empty list. table may be NULL; silent is the header x-tidemark-silent, or empty. Unless

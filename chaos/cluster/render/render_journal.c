@@ -150,9 +150,14 @@ void render_journal_extent(const json_t *journal, struct buf *to)
     double percent = 100 * (double)json_get_whole(journal, "bytes") / (double)bytes_max;
     buf_printf(to, "\nThe journal reaches back %s, and uses %.0f %% of its %.0f MiB.\n",
                text_duration(reach_ns).text, percent, (double)bytes_max / (1 << 20));
+    bool limited = json_get_flag(journal, "limited_by_disk");
+    if (limited)
+        buf_append_text(to, "The disk limits its size, because the tables come first.\n");
     if (json_get_flag(journal, "full"))
-        buf_append_text(to, "It is full and has dropped requests, so a report of the whole time "
-                            "cannot pass. Use `report --since`, or a larger `up --journal`.\n");
+        buf_printf(to,
+                   "It is full and has dropped requests, so a report of the whole time "
+                   "cannot pass. Use `report --since`, or %s.\n",
+                   limited ? "free disk space" : "a larger `up --journal`");
     else if (percent >= WARN_PERCENT)
         buf_append_text(to, "It will soon drop requests. Take a report before that.\n");
 }

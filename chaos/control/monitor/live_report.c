@@ -533,10 +533,10 @@ static json_t *describe_journal(void *context)
                           ? NULL
                           : json_pack("{s:i, s:i}", "pass", (int)report->passes.begun, "percent",
                                       (int)report->passes.percent);
-    return json_pack("{s:I, s:I, s:I, s:b, s:o*}", "bytes", (json_int_t)extent.bytes, "bytes_max",
-                     (json_int_t)extent.bytes_max, "reach_ms",
+    return json_pack("{s:I, s:I, s:I, s:b, s:b, s:o*}", "bytes", (json_int_t)extent.bytes,
+                     "bytes_max", (json_int_t)extent.bytes_max, "reach_ms",
                      (json_int_t)((uv_hrtime() - extent.from_ns) / LIVE_REPORT_MS_NS), "full",
-                     extent.full, "judging", judging);
+                     extent.full, "limited_by_disk", extent.limited_by_disk, "judging", judging);
 }
 
 /* ---- Life ---- */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 
@@ -43,7 +44,11 @@ int folder_open(struct folder *folder, const char *path, uint64_t ring_bytes)
 {
     *folder = (struct folder){
         .fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC), .ring_bytes = ring_bytes, .file = -1};
-    return folder->fd < 0 ? errno : 0;
+    if (folder->fd < 0)
+        return errno;
+    folder->path = xstrdup(path);
+    folder->capacity = ring_bytes;
+    return 0;
 }
 
 static void end_file(struct folder *folder)
@@ -59,38 +64,77 @@ void folder_close(struct folder *folder)
     end_file(folder);
     if (folder->fd >= 0)
         close(folder->fd);
+    free(folder->path);
 }
 
 /* ---- Writing ---- */
 
-/* Keeps as many of the newest files as leave room for one more. */
-static int make_room(struct folder *folder, const struct listing *listing)
+uint64_t folder_measure_capacity(const struct folder *folder)
 {
-    uint64_t bytes = folder->ring_bytes / FOLDER_RING_PARTS;
-    for (int i = listing->count - 1; i >= 0; i--) {
+    uint64_t free_bytes = file_free_bytes(folder->path);
+    if (free_bytes == UINT64_MAX)
+        return folder->ring_bytes;
+    uint64_t space = free_bytes + folder->bytes, capacity = FOLDER_CAPACITY_MIN;
+    numbers_raise(&capacity, space / 4);
+    numbers_raise(&capacity, numbers_since(FOLDER_RESERVE_BYTES, space));
+    return capacity < folder->ring_bytes ? capacity : folder->ring_bytes;
+}
+
+static uint64_t size_of(const struct folder *folder, const char *name)
+{
+    struct stat status;
+    return fstatat(folder->fd, name, &status, AT_SYMLINK_NOFOLLOW) == 0 ? (uint64_t)status.st_size
+                                                                        : 0;
+}
+
+static void measure(struct folder *folder, const struct listing *listing)
+{
+    folder->bytes = 0;
+    for (int i = 0; i < listing->count; i++)
+        folder->bytes += size_of(folder, listing->at[i]->d_name);
+    folder->capacity = folder_measure_capacity(folder);
+}
+
+/* Removes files until one more fits. The oldest goes first, or a reader could take an old file for
+ * the journal's end. */
+static int make_room(struct folder *folder, const struct listing *listing, uint64_t wanted_bytes)
+{
+    measure(folder, listing);
+    numbers_raise(&wanted_bytes, folder->capacity / FOLDER_RING_PARTS);
+    for (int i = 0; i < listing->count; i++) {
+        if (folder->bytes + wanted_bytes <= folder->capacity &&
+            listing->count - i < FOLDER_FILES_MAX)
+            break;
         const char *name = listing->at[i]->d_name;
-        struct stat status;
-        if (fstatat(folder->fd, name, &status, AT_SYMLINK_NOFOLLOW) != 0)
+        uint64_t size = size_of(folder, name), number = strtoull(name, NULL, 10);
+        if (unlinkat(folder->fd, name, 0) != 0)
             return errno;
-        bytes += (uint64_t)status.st_size;
-        bool stays = bytes <= folder->ring_bytes && listing->count - i < FOLDER_FILES_MAX;
-        uint64_t number = strtoull(name, NULL, 10);
-        if (!stays && unlinkat(folder->fd, name, 0) != 0)
-            return errno;
-        if (!stays && folder->first_own != 0 && number >= folder->first_own) {
-            folder->own_bytes = numbers_since((uint64_t)status.st_size, folder->own_bytes);
+        folder->bytes = numbers_since(size, folder->bytes);
+        if (folder->first_own != 0 && number >= folder->first_own) {
+            folder->own_bytes = numbers_since(size, folder->own_bytes);
             numbers_raise(&folder->oldest_own, number + 1);
         }
     }
     return 0;
 }
 
-static int begin_file(struct folder *folder)
+void folder_trim(const char *path)
+{
+    struct folder folder cleanup(folder_close);
+    if (folder_open(&folder, path, UINT64_MAX) != 0)
+        return;
+    struct listing listing cleanup(listing_deinit) = listing_of(&folder);
+    measure(&folder, &listing);
+    if (folder.bytes > folder.capacity)
+        (void)make_room(&folder, &listing, 0);
+}
+
+static int begin_file(struct folder *folder, size_t block_bytes)
 {
     struct listing listing cleanup(listing_deinit) = listing_of(folder);
     if (listing.count < 0)
         return errno;
-    int error = folder->ring_bytes > 0 ? make_room(folder, &listing) : 0;
+    int error = folder->ring_bytes > 0 ? make_room(folder, &listing, block_bytes) : 0;
     if (error != 0)
         return error;
     const char *last = listing.count > 0 ? listing.at[listing.count - 1]->d_name : "0";
@@ -104,13 +148,23 @@ static int begin_file(struct folder *folder)
     return folder->file < 0 ? errno : 0;
 }
 
+/* Returns whether a ring must begin a new file for this block, and so remove old ones. */
+static bool needs_new_file(const struct folder *folder, size_t block_bytes)
+{
+    return folder->bytes + block_bytes > folder->capacity ||
+           (folder->file_bytes > 0 &&
+            folder->file_bytes + block_bytes > folder->capacity / FOLDER_RING_PARTS);
+}
+
 /* After an error the next block is written over the part that this one has left. */
 int folder_append(struct folder *folder, struct bytes block)
 {
-    if (folder->ring_bytes > 0 &&
-        folder->file_bytes + block.len > folder->ring_bytes / FOLDER_RING_PARTS)
-        end_file(folder);
-    int error = folder->file < 0 ? begin_file(folder) : 0;
+    if (folder->ring_bytes > 0) {
+        folder->capacity = folder_measure_capacity(folder);
+        if (needs_new_file(folder, block.len))
+            end_file(folder);
+    }
+    int error = folder->file < 0 ? begin_file(folder, block.len) : 0;
     if (error != 0)
         return error;
     for (size_t done = 0; done < block.len;) {
@@ -122,6 +176,7 @@ int folder_append(struct folder *folder, struct bytes block)
     }
     folder->file_bytes += block.len;
     folder->own_bytes += block.len;
+    folder->bytes += block.len;
     return 0;
 }
 
@@ -156,7 +211,8 @@ int folder_files_open(struct folder_files *files, const char *path)
     for (int i = first; i < listing.count; i++) {
         struct stat status;
         int fd = openat(folder.fd, listing.at[i]->d_name, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-        if (fd < 0 && errno == ENOENT) /* the ring has just removed it */
+        /* Skips a file that the ring has just removed, if a later one shows the gap. */
+        if (fd < 0 && errno == ENOENT && i + 1 < listing.count)
             continue;
         if (fd < 0)
             return errno;

@@ -3,18 +3,26 @@
 #define VERDICT_JOURNAL_FOLDER_H
 
 /* The files of a journal: 0000000001.rows and so on, in one directory. Other files there are left
- * alone. All calls wait for the disk. */
+ * alone. All calls wait for the disk.
+ *
+ * A ring shares its disk with the tables, and gives way to them. Of the space that would be free
+ * without it, it takes all but FOLDER_RESERVE_BYTES, or a quarter if that is more. */
 
 #include "conflict/base/bytes.h"
 
 enum {
-    FOLDER_RING_PARTS = 8, /* a file of a ring takes at most this share of its size */
-    FOLDER_FILES_MAX = 64  /* each start of the door begins a file, so there may be small ones */
+    FOLDER_RESERVE_BYTES = 256 * 1024 * 1024,
+    FOLDER_CAPACITY_MIN = 1024 * 1024, /* a ring does not shrink below this */
+    FOLDER_RING_PARTS = 8,             /* a file of a ring takes at most this share of its size */
+    FOLDER_FILES_MAX = 64 /* each start of the door begins a file, so there may be small ones */
 };
 
 struct folder {
+    char *path;
     int fd;
     uint64_t ring_bytes; /* the oldest files are removed to stay within it; 0: there is no ring */
+    uint64_t capacity;   /* ring_bytes, or less on a small disk; as of the last block */
+    uint64_t bytes;      /* of a ring's files, with those of earlier writers */
     int file;            /* that is being written; -1: none */
     uint64_t file_bytes;
     uint64_t first_own; /* the number of the first file that folder_append began; 0: none */
@@ -30,6 +38,11 @@ int folder_append(struct folder *folder, struct bytes block);
 /* Removes the files that were begun since folder_open. */
 int folder_discard(struct folder *folder);
 void folder_close(struct folder *folder);
+
+/* Returns a ring's capacity, given the disk's free space now. */
+uint64_t folder_measure_capacity(const struct folder *folder);
+/* Removes the oldest files of a ring without a writer, if the disk is short of space. */
+void folder_trim(const char *path);
 
 /* The newest files as they were at one moment, oldest first. They stay readable while the ring
  * goes on. */

@@ -119,6 +119,8 @@ static bool walk_block(struct journal_reading *reading,
     struct place *place = &reading->place;
     struct block_head head;
     if (place->file == reading->files.count) {
+        if (reading->recent != NULL && place->lives == 0) /* the ring has just removed all blocks */
+            tell_gap(reading, JOURNAL_GAP_MISSING, 0);
         end_life(reading);
         return false;
     }

@@ -37,6 +37,7 @@ struct journal_writer {
     uint64_t file_ns[FOLDER_FILES_MAX];   /* when each file was begun, by its number */
     struct journal_extent extent;         /* of `folder`, for the loop's thread */
     int error, last_error;                /* of any block, and of the last one */
+    bool rows_refused;                    /* an error has cost rows of this life */
     uint64_t handed_count, written_count; /* blocks */
     uint64_t marked_entries;              /* that the last journal_flush covered */
     bool unwritable;                      /* last_error, for the loop's thread */
@@ -56,9 +57,13 @@ static void write_blocks(uv_work_t *job)
         writer->last_error = queued->restarts ? folder_discard(&writer->folder) : 0;
         if (writer->last_error == 0)
             writer->last_error = folder_append(&writer->folder, buf_view(&queued->block));
-        if (writer->last_error != 0)
+        if (queued->restarts)
+            writer->rows_refused = false;
+        if (writer->last_error != 0) {
             writer->error = writer->last_error;
-        else if (writer->folder.file_bytes == queued->block.len)
+            writer->rows_refused |= queued->block.len > sizeof(struct block_head);
+        }
+        if (writer->folder.file_bytes == (writer->last_error == 0 ? queued->block.len : 0))
             writer->file_ns[writer->folder.last_own % FOLDER_FILES_MAX] = uv_hrtime();
     }
 }
@@ -98,6 +103,11 @@ static void on_written(uv_work_t *job, int status)
     }
     writer->unwritable = writer->last_error != 0;
     writer->extent.bytes = writer->folder.own_bytes;
+    if (writer->folder.ring_bytes > 0)
+        writer->extent.bytes_max = writer->folder.capacity;
+    writer->extent.full = writer->rows_refused;
+    writer->extent.limited_by_disk =
+        writer->rows_refused || writer->folder.capacity < writer->folder.ring_bytes;
     writer->extent.from_ns = writer->folder.oldest_own == 0
                                  ? 0
                                  : writer->file_ns[writer->folder.oldest_own % FOLDER_FILES_MAX];
@@ -128,18 +138,28 @@ static void hand_over(struct journal_writer *writer)
     start_job(writer);
 }
 
+static void on_timer(uv_timer_t *timer);
+
 static void flush(struct journal_writer *writer)
 {
     if (writer->filling.len > sizeof(struct block_head) &&
         writer->backlog_bytes + writer->filling.cap <= JOURNAL_BACKLOG_BYTES_MAX)
         hand_over(writer);
     block_begin(&writer->next, &writer->filling);
-    uv_timer_stop(&writer->timer);
+    uv_timer_start(&writer->timer, on_timer, JOURNAL_DISK_POLL_MS, 0);
 }
 
+/* Flushes, and shrinks an idle ring whose disk has filled up. An empty block does that, and shows
+ * readers the gap. */
 static void on_timer(uv_timer_t *timer)
 {
-    flush(container_of(timer, struct journal_writer, timer));
+    struct journal_writer *writer = container_of(timer, struct journal_writer, timer);
+    const struct folder *folder = &writer->folder;
+    flush(writer);
+    if (writer->busy || folder->ring_bytes == 0 || folder->bytes <= folder_measure_capacity(folder))
+        return;
+    hand_over(writer);
+    block_begin(&writer->next, &writer->filling);
 }
 
 /* An entry was appended to `filling`, which had this length before. */
@@ -198,7 +218,7 @@ struct journal_extent journal_get_extent(const struct journal_writer *writer)
     struct journal_extent extent = writer->extent;
     bool wrapped = extent.from_ns > writer->next.life.mono_ns;
     extent.from_ns = wrapped ? extent.from_ns : writer->next.life.mono_ns;
-    extent.full = wrapped || writer->next.flags & BLOCK_AFTER_FULL;
+    extent.full |= wrapped || writer->next.flags & BLOCK_AFTER_FULL;
     return extent;
 }
 
@@ -216,6 +236,7 @@ static void write_first_block(struct journal_writer *writer)
     hand_over(writer);
     check(pthread_sigmask(SIG_SETMASK, &before, NULL) == 0);
     block_begin(&writer->next, &writer->filling);
+    uv_timer_start(&writer->timer, on_timer, JOURNAL_DISK_POLL_MS, 0);
 }
 
 struct journal_writer *journal_writer_open(struct loop *loop, const struct journal_config *config,
@@ -249,7 +270,6 @@ struct journal_writer *journal_writer_open(struct loop *loop, const struct journ
 void journal_writer_restart(struct journal_writer *writer)
 {
     check(writer->folder.ring_bytes > 0);
-    uv_timer_stop(&writer->timer);
     loop_update_time(writer->loop);
     writer->next = (struct block_head){.life = {writer->loop->wall_ms, writer->loop->mono_ns}};
     writer->marked_entries = 0;

@@ -15,6 +15,7 @@
 
 enum {
     JOURNAL_FLUSH_MS = 100,
+    JOURNAL_DISK_POLL_MS = 1000, /* an idle ring checks the free space this often */
     JOURNAL_BACKLOG_BYTES_MAX = 32 * 1024 * 1024, /* that wait for the disk; more are dropped */
     JOURNAL_RING_BYTES_MIN = 8 * 1024 * 1024
 };
@@ -22,7 +23,7 @@ enum {
 struct journal_config {
     const char *path; /* of a directory; it is made if it is missing */
     uint64_t bytes_max;
-    bool ring; /* at bytes_max the oldest rows go; else recording stops */
+    bool ring; /* the oldest rows go at bytes_max, or sooner (folder.h); else recording stops */
 };
 
 struct journal_writer;
@@ -44,8 +45,9 @@ enum journal_progress journal_has_written(const struct journal_writer *writer, u
 
 struct journal_extent {
     uint64_t bytes, bytes_max;
-    uint64_t from_ns; /* the ring has removed no row since then */
-    bool full;        /* the ring has removed rows, or recording has stopped */
+    uint64_t from_ns;     /* the ring has removed no row since then */
+    bool full;            /* rows were removed or could not be written, or recording has stopped */
+    bool limited_by_disk; /* it has lowered bytes_max, or has refused rows */
 };
 /* Tells how much of this life the files hold. */
 struct journal_extent journal_get_extent(const struct journal_writer *writer);

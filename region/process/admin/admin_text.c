@@ -245,6 +245,8 @@ void admin_write_status(const struct admin *admin, uint64_t removed_from, struct
         buf_append_text(to, ",\"store\":");
         store_postgresql_describe(admin->postgresql, to);
     }
+    if (admin->metrics->disk_full)
+        buf_append_text(to, ",\"disk_full\":true");
     buf_append_text(to, ",\"zones\":");
     admin_write_zones(admin, to);
     if (admin->copies.store) {

@@ -84,6 +84,7 @@ void metrics_deinit(struct metrics *metrics)
 
 void metrics_group(struct metrics *metrics, uint64_t bytes, uint64_t ns, bool written)
 {
+    metrics->disk_full = !written;
     if (!written) {
         metrics->groups_refused++;
         return;

@@ -26,6 +26,7 @@ struct metrics {
     uint64_t groups, group_bytes, groups_refused; /* by the storage thread */
     struct forward_series *forwards;              /* by table and home; the oldest gives way */
     uint32_t forward_count;
+    bool disk_full; /* the last group was refused */
 };
 
 void metrics_deinit(struct metrics *metrics);

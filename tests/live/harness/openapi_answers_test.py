@@ -341,7 +341,8 @@ class Answers(unittest.TestCase):
         self.run_a_service()
         self.keep_copies()
         self.assertEqual(self.check.unmet_routes, set())
-        self.assertLessEqual(self.check.unmet_schemas, {"Store", "Trigger"})  # see up_store_test.py, triggers_test.py
+        # See up_store_test.py, triggers_test.py and small_disk_test.py.
+        self.assertLessEqual(self.check.unmet_schemas, {"Store", "Trigger", "FullDisk"})
 
     def test_a_member_that_the_schema_lacks_is_a_mistake(self):
         clock = {"offset_ms": 1, "rate_ppm": 0}

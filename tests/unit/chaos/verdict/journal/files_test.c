@@ -298,6 +298,19 @@ static void a_reader_of_recent_rows_skips_older_files(void **state)
     assert_int_equal(seen.rows, 0);
 }
 
+/* A ring on a full disk may remove all its files before it writes the next block. */
+static void a_running_journal_without_a_block_has_a_gap(void **state)
+{
+    atomic_bool stop = false;
+    (void)state;
+    begin(JOURNAL_RING_BYTES_MIN, true);
+    end();
+    int fd = open_file(1);
+    assert_int_equal(ftruncate(fd, 0), 0);
+    close(fd);
+    assert_non_null(strstr(read_recent(&(struct journal_recent){0, .stop = &stop}), "(missing)"));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int main(void)
@@ -312,6 +325,7 @@ int main(void)
         TEST(a_full_disk_leaves_a_gap),
         TEST(a_flush_shows_every_row_or_its_gap),
         TEST(a_reader_of_recent_rows_skips_older_files),
+        TEST(a_running_journal_without_a_block_has_a_gap),
         TEST(damage_is_never_silent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -14,6 +14,7 @@ static void peer_reset(struct consensus *c, uint8_t index)
     consensus_snapshot_close(c, index);
     peer->next = last_index(c) + 1;
     peer->voted_with = 0;
+    peer->lag = (struct peer_lag){0};
     peer->match = peer->installed = peer->received = peer->told = peer->round = 0;
     peer->probing = peer->beat = true;
     peer->full = peer->quiesced = false;
@@ -320,6 +321,7 @@ void consensus_on_append_response(struct consensus *c, const struct consensus_me
         consensus_bad_frame(c, m->source, "it has more than it was sent");
         return;
     } else {
+        consensus_note_lag(c, peer);
         peer->match = max_u64(peer->match, m->durable);
         peer->received = max_u64(peer->received, m->received);
         peer->next = max_u64(peer->next, peer->received + 1);

@@ -74,6 +74,11 @@ struct peer_snapshot { /* items on their way to a member; id 0: none */
     struct snapshot_window window;
 };
 
+struct peer_lag {             /* how long a member takes to make an entry durable */
+    uint64_t index, since_ns; /* the entry that is being timed */
+    uint64_t longest_ns;      /* of late */
+};
+
 /* Another member, as the leader knows it. Starts anew with every leadership, and with every life of
  * that member. */
 struct peer {
@@ -96,6 +101,7 @@ struct peer {
     uint64_t round_trip_ns; /* of that round */
     uint64_t rejoin_index;  /* an entry of ours from after its rebuilding incarnation was seen */
     uint64_t rejoin_incarnation;
+    struct peer_lag lag;
     struct peer_snapshot snapshot;
 };
 
@@ -195,6 +201,7 @@ struct consensus {
     /* The failure detector. */
     struct arrival arrivals[CONSENSUS_MEMBERS];
     uint64_t gaps_ns[2], gaps_at; /* the two longest gaps between arrivals, as of that time */
+    uint64_t late_at;             /* when a frame of a leader last came late */
     uint64_t response_due;        /* of the leader, after this member woke */
     uint64_t awake_until;         /* it does not quiesce before */
     uint64_t wake_again_at;       /* it does not wake the other follower before */
@@ -216,6 +223,7 @@ struct consensus {
     uint64_t round_ns;                  /* when the last began */
     uint64_t round_times[ROUNDS_TIMED]; /* when each of the last did */
     uint64_t beat_at, stall_at;
+    uint64_t backoff_ns, backoff_until; /* until then, a shorter stall causes no hand-over */
     struct origin origins[CONSENSUS_MEMBERS];
     struct list queue, evaluations;
     uint32_t evaluating; /* the length of evaluations */
@@ -362,6 +370,8 @@ void consensus_on_append_response(struct consensus *c, const struct consensus_me
 bool consensus_quorum_heard(const struct consensus *c);
 void consensus_transfer_begin(struct consensus *c, uint8_t to);
 void consensus_transfer_try(struct consensus *c);
+/* Records how long the member has lacked the timed entry. Call it before `match` moves. */
+void consensus_note_lag(const struct consensus *c, struct peer *peer);
 void consensus_placement_timeout(struct consensus *c);
 void consensus_caretaker_try(struct consensus *c);
 

@@ -11,6 +11,12 @@
  * running. */
 enum { FAVOUR_TIMES = 2, FAVOUR_MIN = 16 };
 
+enum {
+    FASTER_TIMES = 4,  /* equal disks differ by two, as a write may wait for the one before it */
+    LAG_MEMORY = 8,    /* each timed entry shrinks a member's lag by one part in so many */
+    BACKOFF_MEMORY = 6 /* a back-off lasts this many times election_ns_max */
+};
+
 bool consensus_quorum_heard(const struct consensus *c)
 {
     if (c->quiet)
@@ -60,21 +66,60 @@ void consensus_caretaker_try(struct consensus *c)
             consensus_transfer_begin(c, i);
 }
 
-/* Writes that take longer than half an election: another disk may be faster. */
-static void stall_timeout(struct consensus *c)
+void consensus_note_lag(const struct consensus *c, struct peer *peer)
 {
-    c->stall_at = c->now + consensus_patience(c) / 2;
-    if (!c->writing_count || c->now - c->writing[c->writing_head].at_ns < consensus_patience(c) / 2)
+    uint64_t waited_ns = min_u64(c->now - peer->lag.since_ns, c->config.election_ns_max);
+    if (peer->match < peer->lag.index)
+        peer->lag.longest_ns = max_u64(peer->lag.longest_ns, waited_ns);
+}
+
+/* Begins to time our last entry, once the member has the one that was timed before. An outage does
+ * not count as lag. */
+static void time_next_entry(struct consensus *c, uint8_t member)
+{
+    struct peer_lag *lag = &c->peers[member].lag;
+    if (!can_lead(c, member))
+        *lag = (struct peer_lag){0};
+    if (c->peers[member].match < lag->index)
         return;
+    lag->index = last_index(c);
+    lag->since_ns = c->now;
+    lag->longest_ns -= lag->longest_ns / LAG_MEMORY;
+}
+
+/* Finds a member that has our stalled write durably, and whose disk is clearly faster. Of two, the
+ * longer log wins. */
+static uint8_t find_faster(const struct consensus *c, uint64_t stall_ns)
+{
     uint8_t best = CONSENSUS_NOBODY;
     each_peer(c, i)
     {
-        if (can_lead(c, i) &&
+        if (can_lead(c, i) && c->peers[i].match >= c->writing[c->writing_head].last_index &&
+            FASTER_TIMES * c->peers[i].lag.longest_ns < stall_ns &&
             (best == CONSENSUS_NOBODY || c->peers[i].match > c->peers[best].match))
             best = i;
     }
-    if (best != CONSENSUS_NOBODY)
-        consensus_transfer_begin(c, best);
+    return best;
+}
+
+/* Hands over to a faster disk if a write has taken half an election timeout. If this member soon
+ * leads and stalls again, that has not helped, so it waits for a stall of twice the length. */
+static void stall_timeout(struct consensus *c)
+{
+    c->stall_at = c->now + consensus_patience(c) / 2;
+    each_peer(c, i) time_next_entry(c, i);
+    if (!c->writing_count || c->transfer_to != CONSENSUS_NOBODY)
+        return;
+    uint64_t stall_ns = c->now - c->writing[c->writing_head].at_ns;
+    if (stall_ns < consensus_patience(c) / 2 ||
+        (c->now < c->backoff_until && stall_ns < c->backoff_ns))
+        return;
+    uint8_t faster = find_faster(c, stall_ns);
+    if (faster == CONSENSUS_NOBODY)
+        return;
+    c->backoff_ns = consensus_clamp_wait(c, 2 * stall_ns);
+    c->backoff_until = c->now + BACKOFF_MEMORY * c->config.election_ns_max;
+    consensus_transfer_begin(c, faster);
 }
 
 static void favour_timeout(struct consensus *c)

@@ -8,8 +8,9 @@
 #include "witness/consensus_internal.h"
 
 enum {
-    GAP_FACTOR = 3, /* a follower tolerates a silence of this many usual gaps */
-    GAP_MEMORY = 32 /* a gap fades away in this many times its length */
+    GAP_FACTOR = 3,        /* a follower tolerates a silence of this many usual gaps */
+    GAP_MEMORY = 32,       /* a gap fades away in this many times its length */
+    STEADY_HEARTBEATS = 30 /* all gaps are forgotten after so many periods with no late frame */
 };
 
 /* ---- Silence ---- */
@@ -33,17 +34,28 @@ uint64_t consensus_suspect_at(const struct consensus *c)
     return max_u64(c->heard_ns, c->response_due) + consensus_silence_max(c);
 }
 
+/* Forgets the gaps if no frame has been late for a while. Repeated outages look like heavy jitter,
+ * and would take minutes to fade. */
+static void forget_gaps_if_steady(struct consensus *c)
+{
+    if (c->now - c->late_at >= STEADY_HEARTBEATS * c->config.heartbeat_ns)
+        c->gaps_ns[0] = c->gaps_ns[1] = 0;
+}
+
 void consensus_note_gap(struct consensus *c, const struct consensus_message *m)
 {
     struct arrival *last = &c->arrivals[m->source];
     if (last->term == m->term) {
-        /* Count no more than the tolerated silence, so that an outage is soon forgotten. */
+        /* Count no more than the tolerated silence, so that one outage teaches little. */
         uint64_t gap = min_u64(c->now - last->at_ns, consensus_silence_max(c));
         uint64_t longest = faded_gap(c, 0);
         c->gaps_ns[1] = max_u64(faded_gap(c, 1), min_u64(gap, longest));
         c->gaps_ns[0] = max_u64(gap, longest);
         c->gaps_at = c->now;
+        if (gap > c->config.heartbeat_ns * 3 / 2)
+            c->late_at = c->now;
     }
+    forget_gaps_if_steady(c);
     *last = (struct arrival){.term = m->quiesce ? 0 : m->term, .at_ns = c->now};
 }
 
@@ -61,6 +73,7 @@ void consensus_wake(struct consensus *c)
         return;
     c->quiet = false;
     c->led_ns = c->now;
+    forget_gaps_if_steady(c);
     if (role(c) == CONSENSUS_LEADER) {
         each_peer(c, peer) c->peers[peer].heard_ns = c->now;
         consensus_leader_beat(c);

@@ -57,6 +57,7 @@ ROWS = {
     "links of 20 KB/s": Simulated(80, {"do": "link.bandwidth", **ALL_LINKS, "rate": "20KB/s"}),
     "links of 5 KB/s": Simulated(80, {"do": "link.bandwidth", **ALL_LINKS, "rate": "5KB/s"}),
     "disks of 100 ms": Simulated(80, {"do": "disk.slow", "region": "all", "delay": "100ms"}),
+    "disks of 300 ms": Simulated(80, {"do": "disk.slow", "region": "all", "delay": "300ms"}),
     "disks of 700 ms": Simulated(80, {"do": "disk.slow", "region": "all", "delay": "700ms"}),
     "real: 16 busy processes": Real(0, busy_processes=16),
     "real: the same, round trip 80 ms": Real(40, busy_processes=16),

@@ -78,6 +78,43 @@ static void test_repeated_gaps_lengthen_the_wait_and_distance_does_not(void **st
     one_end(&one);
 }
 
+static void follow_through_outages(struct one *one)
+{
+    follow(one);
+    for (int i = 0; i < 16; i++)
+        beat(one, 2000, false);
+    assert_in_range(wait_ms(one), 5000, 6020);
+}
+
+static void test_punctual_heartbeats_end_the_memory_of_outages(void **state)
+{
+    (void)state;
+    struct one one;
+    follow_through_outages(&one);
+    for (int i = 0; i < 100; i++) /* the frames that an outage has held up come at once */
+        beat(&one, 0, false);
+    for (int i = 0; i < 29; i++)
+        beat(&one, 50, false);
+    assert_in_range(wait_ms(&one), 5000, 6020);
+    beat(&one, 50, false);
+    assert_in_range(wait_ms(&one), 200, 220);
+    beat(&one, 2000, false); /* a new outage does not bring the old ones back */
+    assert_in_range(wait_ms(&one), 200, 220);
+    one_end(&one);
+}
+
+static void test_an_idle_member_forgets_outages_too(void **state)
+{
+    (void)state;
+    struct one one;
+    follow_through_outages(&one);
+    beat(&one, 50, true);
+    one.now += 5000 * ms;
+    step(&one, (struct consensus_input){.kind = CONSENSUS_PEER_DOWN, .peer = 1});
+    assert_in_range(wait_ms(&one), 900 + 200, 900 + 220);
+    one_end(&one);
+}
+
 static void test_the_longer_log_stands_at_once(void **state)
 {
     (void)state;
@@ -197,6 +234,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_repeated_gaps_lengthen_the_wait_and_distance_does_not),
+        cmocka_unit_test(test_punctual_heartbeats_end_the_memory_of_outages),
+        cmocka_unit_test(test_an_idle_member_forgets_outages_too),
         cmocka_unit_test(test_the_longer_log_stands_at_once),
         cmocka_unit_test(test_a_grant_counts_for_one_suspicion),
         cmocka_unit_test(test_a_slow_request_wakes_the_other_follower),

@@ -157,7 +157,7 @@ class Planted(ToolTest):
         self.assertLess(failure["operations"], 5)
 
     def test_a_planted_bug_that_needs_few(self):
-        failure = self.check_planted("consensus", "read-own-term", first=5)
+        failure = self.check_planted("consensus", "read-own-term", first=4)
         self.assertLessEqual(len(failure["faults"]), 4)
 
     def test_a_planted_bug_in_whole_regions(self):

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The last part of some runs checks the election timers, with the default settings on steady links
- * of drawn lengths. The leader must stay while it lives, and an idle group must fall silent. Then
- * the leader is lost, and a surviving replica must take a write within the bound that
+ * of drawn lengths. Half of these runs begin with outages that heal, and that no restart makes the
+ * members forget. The leader must then stay while it lives, and an idle group must fall silent.
+ * Then the leader is lost, and a surviving replica must take a write within the bound that
  * docs/reference/strong-rules.md promises. */
 
 #include "chaos/sim/consensus/consensus_world.h"
@@ -55,10 +56,39 @@ static void write_for(struct world *world, uint64_t for_ns, uint64_t pause_ns_ma
 {
     for (uint64_t end = world->sim.now_ns + for_ns; !violated(world) && world->sim.now_ns < end;) {
         uint8_t member = (uint8_t)draw(world, 0, MEMBERS - 1);
-        if (is_data(world, member))
+        if (is_data(world, member) && world->members[member].resume_ns <= world->sim.now_ns)
             put(world, member);
         run_until(world, world->sim.now_ns + draw(world, 1, pause_ns_max));
     }
+}
+
+/* Injects a few faults in a row, mostly at one member, and heals each. Then waits as long as the
+ * manual asks, under load or idle. */
+static void inject_outages(struct world *world)
+{
+    static const enum sim_consensus_fault_kind kinds[] = {
+        CONSENSUS_FAULT_PAUSE,     CONSENSUS_FAULT_ISOLATE, CONSENSUS_FAULT_CUT,
+        CONSENSUS_FAULT_PARTITION, CONSENSUS_FAULT_DELAY,   CONSENSUS_FAULT_FULL_DISK};
+    uint64_t steady_ns[MEMBERS][MEMBERS];
+    memcpy(steady_ns, world->extra_ns, sizeof(steady_ns));
+    uint64_t usual = draw(world, 0, MEMBERS - 1), kind_max = draw(world, 0, array_len(kinds) - 1);
+    for (uint64_t left = draw(world, 2, 10); left > 0; left--) {
+        uint64_t for_ns = draw(world, 400 * ms, 2500 * ms);
+        struct consensus_fault fault = {.kind = kinds[draw(world, 0, kind_max)],
+                                        .until_ns = world->sim.now_ns + for_ns};
+        fault.a = (uint8_t)(chance(world, 4) ? draw(world, 0, MEMBERS - 1) : usual);
+        fault.b = (uint8_t)((fault.a + draw(world, 1, 2)) % MEMBERS);
+        fault.amount = draw(world, 200 * ms, second);
+        consensus_fault_begin(world, &fault);
+        write_for(world, for_ns, 500 * ms);
+        consensus_fault_end(world, &fault);
+        memcpy(world->extra_ns, steady_ns, sizeof(steady_ns));
+        write_for(world, draw(world, 0, second), 200 * ms);
+    }
+    if (chance(world, 2))
+        write_for(world, 5 * second, 500 * ms);
+    else
+        run_until(world, world->sim.now_ns + 5 * second);
 }
 
 static void check_silence(struct world *world)
@@ -69,6 +99,23 @@ static void check_silence(struct world *world)
     if (world->frames_sent != sent)
         violate(world, "an idle group does not fall silent", "%" PRIu64 " frames in 10 s",
                 world->frames_sent - sent);
+}
+
+static void check_leader_stays(struct world *world, const struct member *leader)
+{
+    uint64_t term = consensus_status(leader->core).term;
+    /* The delay grows in steps, because a sudden one may cost an election. */
+    uint64_t *slow_ns =
+        &world->extra_ns[leader->index][(leader->index + draw(world, 1, 2)) % MEMBERS];
+    for (uint64_t steps = chance(world, 2) ? draw(world, 1, 16) : 0; steps > 0; steps--) {
+        *slow_ns += 50 * ms;
+        write_for(world, 100 * ms, 200 * ms);
+    }
+    write_for(world, 3 * second, chance(world, 2) ? 200 * ms : 2 * second);
+    if (chance(world, 3))
+        check_silence(world);
+    if (consensus_status(leader->core).term != term)
+        violate(world, "a leader is unseated on steady links", "member %u", leader->index);
 }
 
 /* A member whose disk was lost starts again at once. */
@@ -111,24 +158,16 @@ void check_failover(struct world *world)
 {
     restart_with_defaults(world);
     run_until(world, world->sim.now_ns + 4 * second);
+    bool outages = find_leader(world) && chance(world, 2);
+    if (outages)
+        inject_outages(world);
     struct member *leader = find_leader(world);
     if (!leader) {
-        violate(world, "a new leader takes too long", "none serves 4 s after all have started");
+        violate(world, "a new leader takes too long", "none serves, although all are healthy");
         return;
     }
-    uint64_t term = consensus_status(leader->core).term;
-    /* The delay grows in steps, because a sudden one may cost an election. */
-    uint64_t *slow_ns =
-        &world->extra_ns[leader->index][(leader->index + draw(world, 1, 2)) % MEMBERS];
-    for (uint64_t steps = chance(world, 2) ? draw(world, 1, 16) : 0; steps > 0; steps--) {
-        *slow_ns += 50 * ms;
-        write_for(world, 100 * ms, 200 * ms);
-    }
-    write_for(world, 3 * second, chance(world, 2) ? 200 * ms : 2 * second);
-    if (chance(world, 3))
-        check_silence(world);
-    if (consensus_status(leader->core).term != term)
-        violate(world, "a leader is unseated on steady links", "member %u", leader->index);
+    if (!outages || chance(world, 2))
+        check_leader_stays(world, leader);
     uint8_t writer = (uint8_t)((leader->index + draw(world, 1, 2)) % MEMBERS);
     check_bound(world, leader,
                 is_data(world, writer) ? writer : (uint8_t)(MEMBERS - leader->index - writer));

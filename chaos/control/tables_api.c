@@ -4,6 +4,7 @@
  * them to the front door, and the baseline is taken last. One load is under way at a time. */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/json_limit.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/control/routes.h"
@@ -87,6 +88,10 @@ static void read_body(uv_work_t *work)
                                                             .items = json_array(),
                                                             .parameters = json_array(),
                                                             .texts = json_object()};
+    if (json_limit_exceeded(buf_view(&job->body))) {
+        job->good = text_fail(&job->error, "the body has " JSON_LIMIT_REFUSAL);
+        return;
+    }
     json_error_t mistake;
     json_t *body cleanup(json_release) =
         json_loadb((const char *)job->body.at, job->body.len, JSON_REJECT_DUPLICATES, &mistake);

@@ -6,6 +6,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/calendar.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 #include "region/api/policy/policy_json.h"
 #include "region/api/policy/policy_notes.h"
 #include "region/item/item.h"
@@ -288,6 +289,12 @@ static json_t *parse(const char *file, struct bytes text, struct buf *error)
     json_error_t found;
     if (text.len > USERS_FILE_BYTES_MAX) {
         buf_printf(error, "%s: The file has more than %d bytes", file, USERS_FILE_BYTES_MAX);
+        return NULL;
+    }
+    if (!json_is_within_bounds(text)) {
+        buf_printf(error,
+                   "%s: The file has too many values or levels (about 330,000 members, 512 levels)",
+                   file);
         return NULL;
     }
     json_t *json = json_loadb(text.len > 0 ? (const char *)text.at : "", text.len,

@@ -9,12 +9,12 @@ enum { DESCRIPTION_BYTES_MAX = 8192, POLICY_BYTES_MAX = 32768 };
 
 bool settings_take_texts(struct aws_call *call, json_t *key)
 {
+    const char *text = json_get_text_or(call->body, "Policy", "{}");
     json_t *policy cleanup(json_release) =
-        json_loads(json_get_text_or(call->body, "Policy", "{}"), 0, NULL);
+        strlen(text) <= POLICY_BYTES_MAX ? json_loads(text, 0, NULL) : NULL;
     if (strlen(json_get_text_or(call->body, "Description", "")) > DESCRIPTION_BYTES_MAX)
         return aws_refuse(call, NULL, "Description has more than %d bytes.", DESCRIPTION_BYTES_MAX);
-    if (!json_is_object(policy) ||
-        strlen(json_get_text_or(call->body, "Policy", "")) > POLICY_BYTES_MAX)
+    if (!json_is_object(policy))
         return aws_refuse(call, "MalformedPolicyDocumentException",
                           "A policy is a JSON object of at most %d bytes.", POLICY_BYTES_MAX);
     if (!aws_check_word(call, call->body, "PolicyName", "default"))

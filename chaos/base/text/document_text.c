@@ -4,12 +4,14 @@
 
 #include "chaos/base/text/document_text.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <errno.h>
 #include <jansson.h>
 
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/json_limit.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 
@@ -28,11 +30,17 @@ static bool contains(struct bytes text, const char *part)
 
 /* ---- JSON ---- */
 
+static_assert((int)JSON_LIMIT_VALUES_MAX >= DOCUMENT_LARGE_NODES_MAX,
+              "is_json checks all that fit");
+
+/* Judges a text with too many values by its first bracket, so that it is refused for its size and
+ * not for an escape. */
 static bool is_json(struct bytes text)
 {
-    size_t mark = bytes_starts_with(text, bytes_literal("\xef\xbb\xbf")) ? 3 : 0;
-    json_t *json cleanup(json_decrefp) =
-        json_loadb((const char *)text.at + mark, text.len - mark, 0, NULL);
+    (void)text_take_prefix(&text, "\xef\xbb\xbf");
+    if (json_limit_exceeded(text))
+        return text.at[0] == '{' || text.at[0] == '[';
+    json_t *json cleanup(json_decrefp) = json_loadb((const char *)text.at, text.len, 0, NULL);
     return json != NULL;
 }
 
@@ -47,11 +55,11 @@ struct bytes document_join_surrogates(struct arena *arena, struct bytes text)
 {
     if (!contains(text, "\\u") || !is_json(text))
         return text;
-    /* In valid JSON each escape is whole, and a low surrogate follows each high one. */
+    /* In valid JSON a low surrogate follows each high one. */
     cleanup(buf_deinit) struct buf joined = {0};
     for (size_t i = 0; i < text.len;) {
         const uint8_t *at = text.at + i;
-        size_t len = *at == '\\' ? 2 : 1;
+        size_t len = *at == '\\' && text.len - i >= PAIR_LEN ? 2 : 1;
         if (len == 2 && at[1] == 'u' && (escaped_unit(at) & 0xfc00) == 0xd800) {
             unsigned long high = escaped_unit(at) & 0x3ff;
             unsigned long low = escaped_unit(at + ESCAPE_LEN) & 0x3ff;

@@ -4,6 +4,8 @@
 
 #include <ctype.h>
 
+#include "chaos/base/text/json_limit.h"
+#include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -358,6 +360,8 @@ static bool read_json(struct pattern_reader *reader, struct bytes text)
 {
     struct buf clean cleanup(buf_deinit) = {0};
     json_error_t syntax;
+    if (json_limit_exceeded(text))
+        return text_fail(reader->error, "%s: the file has " JSON_LIMIT_REFUSAL "\n", reader->file);
     json_t *document cleanup(json_release) =
         json_loadb((const char *)text.at, text.len, JSON_REJECT_DUPLICATES, &syntax);
     if (!document) {

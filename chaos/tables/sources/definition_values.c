@@ -3,6 +3,7 @@
 
 #include "chaos/tables/sources/definition.h"
 
+#include "chaos/base/text/json_limit.h"
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/fields.h"
 #include "conflict/base/alloc.h"
@@ -65,7 +66,8 @@ bool definition_truth(struct definition *definition, const struct node *map, con
 json_t *definition_number(struct definition *definition, const struct node *map, const char *key)
 {
     const struct node *value = definition_member(definition, map, key, NODE_SCALAR);
-    json_t *number = value != NULL ? json_loads(value->text, JSON_DECODE_ANY, NULL) : NULL;
+    json_t *number =
+        value != NULL ? json_limit_parse(bytes_text(value->text), JSON_DECODE_ANY) : NULL;
     if (value != NULL && !json_is_number(number)) {
         reader_fail(definition->reader, value, "expected a number, but this is '%.64s'",
                     value->text);

@@ -5,6 +5,7 @@
 #include "chaos/tables/sources/sources_internal.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/json_limit.h"
 #include "chaos/tables/sources/table_file.h"
 #include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"
@@ -26,6 +27,8 @@ static bool read_manifest(const char *path, json_t **ret, struct buf *error)
         return true;
     if (!text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error))
         return false;
+    if (json_limit_exceeded(buf_view(&text)))
+        return sources_cannot_read(path, "it has " JSON_LIMIT_REFUSAL, error);
     *ret = json_loadb((const char *)text.at, text.len, 0, NULL);
     return *ret != NULL || sources_cannot_read(path, "it is not JSON of at most 16 MiB", error);
 }

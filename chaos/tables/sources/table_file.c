@@ -5,6 +5,7 @@
 #include <ctype.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/json_limit.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/sources/definition.h"
 #include "chaos/tables/sources/resources.h"
@@ -14,6 +15,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
+#include "region/api/json/json_scan.h"
 
 enum { MISTAKES_MAX = 20 }; /* the reader tells no more */
 
@@ -24,13 +26,12 @@ static struct bytes join_values(struct arena *arena, struct bytes text)
     struct buf list cleanup(buf_deinit) = {0};
     size_t at = 0, count = 0;
     for (; at < text.len; count++) {
-        json_error_t end;
-        json_t *value cleanup(json_release) =
-            json_loadb((const char *)text.at + at, text.len - at, JSON_DISABLE_EOF_CHECK, &end);
+        struct bytes rest = bytes_make(text.at + at, text.len - at);
+        json_t *value cleanup(json_release) = json_limit_parse(json_take_value(&rest), 0);
         if (value == NULL && count == 0)
             return text;
-        /* After a broken value the YAML parser gets the rest, and tells the line. */
-        size_t stop = value != NULL ? at + (size_t)end.position : text.len;
+        /* After a broken or huge value the YAML parser gets the rest, and tells the line. */
+        size_t stop = value != NULL ? text.len - rest.len : text.len;
         while (stop < text.len && isspace(text.at[stop]))
             stop++;
         buf_append_u8(&list, count == 0 ? '[' : ',');

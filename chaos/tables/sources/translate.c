@@ -2,6 +2,7 @@
 
 #include "chaos/tables/sources/translate.h"
 
+#include "chaos/base/text/json_limit.h"
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/sources/definition.h"
@@ -35,7 +36,7 @@ static void write_text(const char *text, struct buf *to)
 static bool is_number(const char *text)
 {
     json_t *value cleanup(json_release) =
-        json_loads(text, JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL, NULL);
+        json_limit_parse(bytes_text(text), JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL);
     return json_is_number(value);
 }
 

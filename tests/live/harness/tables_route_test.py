@@ -13,7 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest import mock
 
-from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, USA, Client, Cluster, item, main, wait_until
+from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Client, Cluster, item, main, wait_until
+from lib.processes import peak_kib
 
 sys.path.insert(0, f"{ROOT}/chaos/clients/python")
 import tidemark  # noqa: E402
@@ -101,6 +102,20 @@ class Route(unittest.TestCase):
         self.assertEqual(self.tables(), [])
         self.cluster.command("region", "kill", EUROPE)
         self.refused(409, f"Region {EUROPE} is dead", good)
+
+    def test_too_many_values_are_refused_before_they_have_a_tree(self):
+        """A tree of this text takes 1.2 GB."""
+        many = "[" + "{}," * 5_000_000 + "{}]"
+        self.refused(400, "the file has too many values", {"tables": {"t.json": many}})
+        self.assertLess(peak_kib(self.cluster.process.pid), 900 * 1024)
+        self.refused(400, "the body has too many values", many.encode())
+        (self.folder / "cdk.out").touch()
+        (self.folder / "manifest.json").write_text(many[:4 * MIB])
+        up = "up", "--port=0", "--control=127.0.0.1:0"
+        for words in (*up, "--tables=."), (*up, "--auth=manifest.json"), (
+                "access", "check", "manifest.json", "--control", self.cluster.control):
+            done = subprocess.run([TIDEMARK, *words], cwd=self.folder, capture_output=True, text=True, timeout=DEADLINE)
+            self.assertIn("too many values", done.stderr, words)
 
     def test_a_load_that_waits_leaves_the_control_api_free_and_ends_with_a_reset_or_a_stop(self):
         body = {"tables": {"orders.yaml": ORDERS}, "items": {"orders": {"a.json": '{"id": "a"}'}}}

@@ -6,9 +6,14 @@
 
 #include "chaos/base/os/option.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/json_limit.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
+#include "region/api/json/json_scan.h"
+
+/* Of a panic's line or a build's output, which many failures may share. */
+enum { SHARED_BYTES_MAX = 64 << 10 };
 
 /* Takes a line with its newline. */
 static bool take_line(struct bytes *text, struct bytes *ret)
@@ -69,24 +74,30 @@ static json_t *member(json_t *object, const char *name, json_t *(*make)(void))
     return json_object_get(object, name);
 }
 
-static json_t *find_test(json_t *packages, const char *package, const char *name)
+static json_t *find_test(json_t *packages, const char *package, const char *name, size_t *count)
 {
-    return member(member(packages, package, json_object), name, json_object);
+    json_t *tests = member(packages, package, json_object);
+    *count += json_object_get(tests, name) == NULL;
+    return member(tests, name, json_object);
 }
 
-/* Adds an event to its test. A failure is final, although -count or gotestsum may repeat a test. */
-static void add_event(json_t *packages, json_t *builds, const json_t *event)
+/* Adds an event to its test. A failure is final, although -count or gotestsum may repeat a test.
+ * `count` grows with each new test or package. */
+static void add_event(json_t *packages, json_t *builds, const json_t *event, size_t *count)
 {
     const char *action = json_get_text_or(event, "Action", "");
     const char *build = json_get_text(event, "ImportPath");
     json_t *text = json_object_get(event, "Output");
+    if (*json_get_text_or(event, "Output", "") == 0)
+        text = NULL;
     if (build != NULL) {
+        *count += json_object_get(builds, build) == NULL;
         json_array_append(member(builds, build, json_array), text);
         return;
     }
     const char *package = json_get_text_or(event, "Package", ""),
                *name = json_get_text_or(event, "Test", "");
-    json_t *test = find_test(packages, package, name);
+    json_t *test = find_test(packages, package, name, count);
     const char *slash = strrchr(name, '/');
     if (slash != NULL)
         json_object_set_new(
@@ -106,8 +117,16 @@ static void add_event(json_t *packages, json_t *builds, const json_t *event)
 static void append_texts(const json_t *texts, struct buf *to)
 {
     json_each(text, texts)
-        if (json_is_string(text))
-            buf_append_text(to, json_string_value(text));
+        buf_append_text(to, json_string_value(text));
+}
+
+/* Appends the start of a build's output to an empty buffer. */
+static void append_build(const json_t *texts, struct buf *to)
+{
+    for (size_t i = 0; i < json_array_size(texts) && to->len < SHARED_BYTES_MAX; i++) {
+        const char *text = json_string_value(json_array_get(texts, i));
+        buf_append(to, text, strnlen(text, SHARED_BYTES_MAX));
+    }
 }
 
 /* Finds the last failed subtest of a test, or else the test itself. */
@@ -139,6 +158,33 @@ static const char *find_panic(json_t *tests, const json_t **ret_test)
     return "";
 }
 
+/* Orders names so that a test's subtests come right after it. */
+static int by_path(const void *first, const void *second)
+{
+    const char *a = *(const char *const *)first, *b = *(const char *const *)second;
+    while (*a != 0 && *a == *b)
+        a++, b++;
+    return (*a == '/' ? 1 : 2 * (uint8_t)*a) - (*b == '/' ? 1 : 2 * (uint8_t)*b);
+}
+
+/* Marks a failed test or package as "parent" if a test within it has failed. It sorts the names,
+ * because looking up each prefix of a name takes quadratic time. */
+static void mark_parents(json_t *tests)
+{
+    const char **failed = xcalloc(json_object_size(tests), sizeof(*failed));
+    size_t count = 0;
+    json_each_member(name, test, tests)
+        if (json_get_flag(test, "failed"))
+            failed[count++] = name;
+    qsort(failed, count, sizeof(*failed), by_path);
+    for (size_t i = 0; i + 1 < count; i++) {
+        size_t len = strlen(failed[i]);
+        if (len == 0 || (strncmp(failed[i], failed[i + 1], len) == 0 && failed[i + 1][len] == '/'))
+            json_object_set_new(json_object_get(tests, failed[i]), "parent", json_true());
+    }
+    free(failed);
+}
+
 /* Marks the failed tests as "failed", and their parents and the package as "parent". Tests that
  * still ran at the package's end have failed too, unless another test's panic ended them. */
 static void mark_failures(json_t *tests, const json_t *panicked)
@@ -150,13 +196,11 @@ static void mark_failures(json_t *tests, const json_t *panicked)
         if (!json_has_text(test, "state", "fail") && !(runs && blames_running))
             continue;
         json_object_set_new(test, "failed", json_true());
-        for (size_t len = 0; name[len] != 0; len++)
-            if (len == 0 || name[len] == '/')
-                json_object_set_new(json_object_getn(tests, name, len), "parent", json_true());
     }
+    mark_parents(tests);
 }
 
-static void visit_package(const char *package, json_t *tests, go_test_visitor *visit, void *context,
+static bool visit_package(const char *package, json_t *tests, go_test_visitor *visit, void *context,
                           struct buf *output)
 {
     const json_t *panicked = NULL;
@@ -165,41 +209,49 @@ static void visit_package(const char *package, json_t *tests, go_test_visitor *v
     json_each_member(name, test, tests) {
         struct buf own cleanup(buf_deinit) = {0}, failure cleanup(buf_deinit) = {0};
         if (*name != 0 && json_has_text(test, "state", "pass") &&
-            !json_get_flag(test, "has_subtests"))
-            visit(context, package, name, NULL);
+            !json_get_flag(test, "has_subtests") && !visit(context, package, name, NULL))
+            return false;
         if (!json_get_flag(test, "failed"))
             continue;
-        append_texts(json_object_get(test, "build"), &own);
+        append_build(json_object_get(test, "build"), &own);
         append_texts(json_object_get(test, "output"), &own);
         if (*name != 0)
             buf_append_bytes(output, buf_view(&own));
         if (*panic == 0 || (json_has_text(test, "state", "fail") && test != panicked))
             go_events_failure(buf_text(&own), &failure);
         else
-            buf_append_text(&failure, panic);
-        if (!json_get_flag(test, "parent"))
-            visit(context, package, name, buf_text(&failure));
+            buf_append(&failure, panic, strnlen(panic, SHARED_BYTES_MAX));
+        if (!json_get_flag(test, "parent") && !visit(context, package, name, buf_text(&failure)))
+            return false;
     }
     append_texts(json_object_get(json_object_get(tests, ""), "output"), output);
+    return true;
 }
 
-bool go_events_read(struct bytes text, go_test_visitor *visit, void *context, struct buf *output)
+bool go_events_read(struct bytes text, go_test_visitor *visit, void *context, struct buf *output,
+                    struct buf *error)
 {
+    size_t count = 0;
     json_t *packages cleanup(json_release) = json_object();
     json_t *builds cleanup(json_release) = json_object();
     for (struct bytes line; take_line(&text, &line);) {
+        struct bytes object = line;
         json_t *event cleanup(json_release) =
-            json_loadb((const char *)line.at, line.len, JSON_ALLOW_NUL, NULL);
+            json_is_next(&object, '{') ? json_limit_parse(object, JSON_ALLOW_NUL) : NULL;
         if (event != NULL)
-            add_event(packages, builds, event);
+            add_event(packages, builds, event, &count);
         else if (is_event(line))
-            return false;
+            return text_fail(error, "a line of Go's JSON %s",
+                             json_limit_exceeded(line) ? "has " JSON_LIMIT_REFUSAL : "is broken");
         else
             buf_append_bytes(output, line);
+        if (count > GO_EVENTS_TESTS_MAX)
+            return text_fail(error, "it has more than %d tests and packages", GO_EVENTS_TESTS_MAX);
     }
     json_each_member(name, texts, builds)
         append_texts(texts, output);
     json_each_member(package, tests, packages)
-        visit_package(package, tests, visit, context, output);
+        if (!visit_package(package, tests, visit, context, output))
+            break;
     return true;
 }

@@ -6,14 +6,19 @@
 
 #include "conflict/base/bytes.h"
 
-/* `test` is empty if the package failed outside its tests. `failure` is NULL if the test passed. */
-typedef void go_test_visitor(void *context, const char *package, const char *test,
+/* Of tests and packages. Go prints over 400 bytes for each, so a real file of 64 MiB has fewer. */
+enum { GO_EVENTS_TESTS_MAX = 250000 };
+
+/* `test` is empty if the package failed outside its tests. `failure` is NULL if the test passed.
+ * Returns whether to go on. */
+typedef bool go_test_visitor(void *context, const char *package, const char *test,
                              const char *failure);
 
 bool go_events_match(struct bytes text);
 /* Visits each test that passed or failed, and appends the output of packages and failed tests.
- * False: an event is broken. */
-bool go_events_read(struct bytes text, go_test_visitor *visit, void *context, struct buf *output);
+ * False: `error` says why. */
+bool go_events_read(struct bytes text, go_test_visitor *visit, void *context, struct buf *output,
+                    struct buf *error);
 /* Appends the part of a test's output that says why it failed. */
 void go_events_failure(const char *output, struct buf *to);
 

@@ -8,16 +8,24 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/explore/planner.h"
 #include "chaos/run/explore/go_events.h"
+#include "chaos/run/explore/json_parts.h"
 #include "chaos/run/explore/message.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "region/api/json/json_scan.h"
 
 /* Later tests have no message and no group, so that the result fits into one control request. */
 enum { DETAIL_BYTES_MAX = 64 << 10 };
 enum { FAILURE_BYTES_MAX = 16 << 10 }; /* of the text in which a message is sought */
+enum { NAME_BYTES_MAX = 4096 };        /* that are read of a name or a group */
 
 #define REPEATED "It passed only on a repeat."
+
+static bool is_over_limit(const struct results *results)
+{
+    return results->failed_count > PLANNER_TESTS_MAX || results->name_count > RESULTS_TESTS_MAX;
+}
 
 /* Sets the present test's group, unless that is too long or not one line of text. */
 static void take_group(struct results *results, const char *reported)
@@ -38,10 +46,12 @@ static void take_group(struct results *results, const char *reported)
 static json_int_t take_name(struct results *results, const char *group, const char *name)
 {
     struct buf whole cleanup(buf_deinit) = {0}, *line = &results->name;
-    take_group(results, group);
-    if (strncmp(name, group, strlen(group)) != 0)
-        buf_printf(&whole, "%s%s", group, *name != 0 ? " > " : "");
-    buf_append_text(&whole, name);
+    size_t group_len = strnlen(group, NAME_BYTES_MAX);
+    results->name_count++;
+    take_group(results, group_len < NAME_BYTES_MAX ? group : "");
+    if (strncmp(name, group, group_len) != 0)
+        buf_printf(&whole, "%.*s%s", (int)group_len, group, *name != 0 ? " > " : "");
+    buf_append(&whole, name, strnlen(name, NAME_BYTES_MAX));
     buf_reset(line);
     text_line(whole.len > strspn(buf_text(&whole), " ") ? buf_view(&whole)
                                                         : bytes_literal("(no name)"),
@@ -85,13 +95,32 @@ static const char *relative(const char *path, const char *directory)
     return strncmp(path, directory, len) == 0 && path[len] == '/' ? path + len + 1 : path;
 }
 
+/* Replaces *test by the next test of the list. */
+static bool next_test(const struct results *results, struct json_parts *parts,
+                      struct json_elements *list, json_t **test)
+{
+    struct bytes text;
+    json_decref(steal(test));
+    if (!is_over_limit(results) && json_parts_next(parts, list, &text))
+        *test = json_parts_parse(parts, text);
+    return *test != NULL;
+}
+
 /* Jest counts a test's repeats. Vitest keeps the messages of its failed tries. A file that fails
  * outside its tests stands for them. */
-static void read_jest_file(struct results *results, const json_t *file)
+static void read_jest_file(struct results *results, struct json_parts *parts, struct bytes file)
 {
-    const char *path = relative(json_get_text_or(file, "name", ""), results->directory);
+    enum { NAME, STATUS, MESSAGE, TESTS };
+    static const char *const names[] = {"\"name\"", "\"status\"", "\"message\"",
+                                        "\"assertionResults\"", NULL};
+    struct bytes members[array_len(names)];
+    json_parts_split(parts, file, names, members);
+    json_t *name cleanup(json_release) = json_parts_parse(parts, members[NAME]);
+    json_t *test cleanup(json_release) = NULL;
+    const char *path = relative((const char *)bytes_of(name).at, results->directory);
     uint64_t failed_before = results->failed_count;
-    json_each(test, json_object_get(file, "assertionResults")) {
+    for (struct json_elements list = {.rest = members[TESTS]};
+         next_test(results, parts, &list, &test);) {
         const json_t *message = json_array_get(json_object_get(test, "failureMessages"), 0);
         bool passed = json_has_text(test, "status", "passed");
         bool repeated = passed && (message != NULL || json_get_number(test, "invocations") > 1);
@@ -102,9 +131,11 @@ static void read_jest_file(struct results *results, const json_t *file)
         else
             results->passed_count += passed;
     }
-    if (json_has_text(file, "status", "failed") && results->failed_count == failed_before) {
+    if (bytes_equal(members[STATUS], bytes_literal("\"failed\"")) &&
+        results->failed_count == failed_before) {
+        json_t *message cleanup(json_release) = json_parts_parse(parts, members[MESSAGE]);
         take_name(results, path, "");
-        add_failed(results, bytes_of(json_object_get(file, "message")));
+        add_failed(results, bytes_of(message));
     }
 }
 
@@ -115,9 +146,11 @@ static json_int_t take_mocha_name(struct results *results, const json_t *test)
 }
 
 /* Only `tests` has the order of the run, and only `failures` has the hooks. */
-static void read_mocha(struct results *results, const json_t *root)
+static void read_mocha(struct results *results, struct json_parts *parts, struct bytes tests,
+                       struct bytes failures, struct bytes passes)
 {
-    json_each(test, json_object_get(root, "tests")) {
+    json_t *test cleanup(json_release) = NULL;
+    for (struct json_elements list = {.rest = tests}; next_test(results, parts, &list, &test);) {
         const json_t *error = json_object_get(test, "err");
         take_mocha_name(results, test);
         if (json_object_size(error) > 0)
@@ -125,14 +158,14 @@ static void read_mocha(struct results *results, const json_t *root)
         else if (json_get_number(test, "currentRetry") > 0)
             add_failed(results, bytes_literal(REPEATED));
     }
-    json_each(test, json_object_get(root, "failures"))
+    for (struct json_elements list = {.rest = failures}; next_test(results, parts, &list, &test);)
         if (take_mocha_name(results, test) == 1)
             add_failed(results, bytes_of(json_object_get(json_object_get(test, "err"), "message")));
-    json_each(test, json_object_get(root, "passes"))
+    for (struct json_elements list = {.rest = passes}; next_test(results, parts, &list, &test);)
         results->passed_count += json_get_number(test, "currentRetry") == 0;
 }
 
-static void on_go_test(void *context, const char *package, const char *test, const char *failure)
+static bool on_go_test(void *context, const char *package, const char *test, const char *failure)
 {
     struct results *results = context;
     take_name(results, package, test);
@@ -140,6 +173,7 @@ static void on_go_test(void *context, const char *package, const char *test, con
         add_failed(results, bytes_text(failure));
     else
         results->passed_count++;
+    return !is_over_limit(results);
 }
 
 /* Whether the escape of half a surrogate pair stands there, with one of these second digits. */
@@ -166,22 +200,43 @@ static void replace_lone_halves(struct buf *json)
 static bool read_json(struct results *results, struct bytes text, struct buf *error)
 {
     struct buf copy cleanup(buf_deinit) = {0};
-    json_error_t mistake;
+    enum { FILES, TESTS, FAILURES, PASSES };
+    static const char *const names[] = {"\"testResults\"", "\"tests\"", "\"failures\"",
+                                        "\"passes\"", NULL};
+    struct bytes members[array_len(names)], file;
     buf_append_bytes(&copy, text);
     replace_lone_halves(&copy);
-    json_t *root cleanup(json_release) = json_loadb(
-        (const char *)copy.at, copy.len, JSON_ALLOW_NUL | JSON_DECODE_INT_AS_REAL, &mistake);
-    if (root == NULL)
-        return text_fail(error, "its JSON is broken in line %d", mistake.line);
-    json_each(file, json_object_get(root, "testResults"))
-        read_jest_file(results, file);
-    read_mocha(results, root);
-    return json_is_array(json_object_get(root, "testResults")) ||
-           json_is_array(json_object_get(root, "failures")) ||
+    struct json_parts parts = {.text = buf_view(&copy), .error = error};
+    json_parts_split(&parts, parts.text, names, members);
+    struct json_elements files = {.rest = members[FILES]};
+    while (!is_over_limit(results) && json_parts_next(&parts, &files, &file))
+        read_jest_file(results, &parts, file);
+    read_mocha(results, &parts, members[TESTS], members[FAILURES], members[PASSES]);
+    if (parts.failed)
+        return false;
+    return json_is_next(&members[FILES], '[') || json_is_next(&members[FAILURES], '[') ||
            text_fail(error, "it is not the JSON of Jest, Vitest, Mocha or Go");
 }
 
 /* ---- XML ---- */
+
+/* Expat allocates a block for each level and each distinct name, and an array for all attributes of
+ * a tag, before any handler could count them. So its allocator, which has no context, limits them.
+ */
+enum { XML_BLOCKS_MAX = 250000, XML_BLOCK_BYTES_MAX = 3 * RESULTS_BYTES_MAX };
+static _Thread_local size_t xml_block_count;
+
+static void *xml_resize(void *block, size_t size)
+{
+    xml_block_count += block == NULL;
+    return xml_block_count <= XML_BLOCKS_MAX && size <= XML_BLOCK_BYTES_MAX ? xrealloc(block, size)
+                                                                            : NULL;
+}
+
+static void *xml_allocate(size_t size)
+{
+    return xml_resize(NULL, size);
+}
 
 struct junit_reader {
     struct results *results;
@@ -277,6 +332,9 @@ static void on_end(void *context, const char *element)
         add_failed(reader->results, buf_view(of_go.len > 0 ? &of_go : &reader->failure));
     else
         reader->results->passed_count += !reader->skipped;
+    reader->is_go = false;
+    if (is_over_limit(reader->results))
+        XML_StopParser(reader->parser, XML_FALSE);
 }
 
 static unsigned long long current_line(XML_Parser parser)
@@ -291,7 +349,10 @@ static unsigned long long current_line(XML_Parser parser)
 static bool read_junit(struct results *results, struct bytes text, bool in_folder,
                        struct buf *error)
 {
-    struct junit_reader reader = {results, XML_ParserCreate(NULL), .refusal = NULL};
+    static const XML_Memory_Handling_Suite memory = {xml_allocate, xml_resize, free};
+    xml_block_count = 0;
+    struct junit_reader reader = {results, XML_ParserCreate_MM(NULL, &memory, NULL),
+                                  .refusal = NULL};
     check(reader.parser != NULL);
     XML_SetUserData(reader.parser, &reader);
     XML_SetStartDoctypeDeclHandler(reader.parser, on_doctype);
@@ -300,10 +361,12 @@ static bool read_junit(struct results *results, struct bytes text, bool in_folde
     bool good =
         XML_Parse(reader.parser, (const char *)text.at, (int)text.len, XML_TRUE) == XML_STATUS_OK;
     results->file_count += good;
-    if (reader.is_foreign && in_folder)
+    if ((reader.is_foreign && in_folder) || is_over_limit(results))
         good = true;
     else if (reader.refusal != NULL)
         buf_append_text(error, reader.refusal);
+    else if (XML_GetErrorCode(reader.parser) == XML_ERROR_NO_MEMORY)
+        buf_printf(error, "its XML has too many levels or different names (about 100000)");
     else if (!good)
         buf_printf(error, "its XML is broken in line %llu: %s", current_line(reader.parser),
                    XML_ErrorString(XML_GetErrorCode(reader.parser)));
@@ -331,8 +394,7 @@ static bool read_any(struct results *results, struct bytes text, bool in_folder,
     results->file_count++;
     if (!is_go)
         return read_json(results, text, error);
-    return go_events_read(text, on_go_test, results, &results->output) ||
-           text_fail(error, "a line of Go's JSON is broken");
+    return go_events_read(text, on_go_test, results, &results->output, error);
 }
 
 /* The timeouts of all runners count, since a file of --results may come from any. */
@@ -363,6 +425,8 @@ void results_deinit(struct results *results)
 bool results_add(struct results *results, struct bytes text, bool in_folder, struct buf *error)
 {
     return read_any(results, text, in_folder, error) &&
+           (results->name_count <= RESULTS_TESTS_MAX ||
+            text_fail(error, "it has more than %d tests", RESULTS_TESTS_MAX)) &&
            (results->failed_count <= PLANNER_TESTS_MAX ||
             text_fail(error, "it has more than %d failed tests", PLANNER_TESTS_MAX));
 }

@@ -11,6 +11,7 @@
 #include "chaos/run/explore/runner_table.h"
 
 enum { RESULTS_BYTES_MAX = 64 << 20 }; /* of one file */
+enum { RESULTS_TESTS_MAX = 1000000 };  /* of one run */
 
 struct results {
     /* For the caller to read. */
@@ -22,7 +23,7 @@ struct results {
     const struct runner_kind *kind;
     json_t *tests, *counts; /* the failed tests; how often each name has come */
     struct buf name, group; /* of the present test */
-    size_t detail_bytes;
+    size_t detail_bytes, name_count;
     regex_t timeouts;
 };
 

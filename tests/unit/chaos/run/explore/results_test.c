@@ -7,8 +7,10 @@
 #include <cmocka.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/json_limit.h"
 #include "chaos/base/text/text.h"
 #include "chaos/explore/planner.h"
+#include "chaos/run/explore/go_events.h"
 #include "chaos/run/explore/results.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -92,6 +94,10 @@ static void files_are_read_or_refused(void **state)
         {"<testsuite><testcase>", "its XML is broken in line 1: no element found"},
         {"<html/>", "its XML is not JUnit's"},
         {"{'testResults': [", "its JSON is broken in line 1"},
+        {"{'failures': [],\n'tests': [{},\n{'err': nul}]}", "its JSON is broken in line 3"},
+        {"{'failures': [{} {}]}", "its JSON is broken in line 1"},
+        {"{'failures': [{},]}", "its JSON is broken in line 1"},
+        {"{'failures': []}\n{}", "its JSON is broken in line 2"},
         {"{'name': 'app'}", "it is not the JSON of Jest, Vitest, Mocha or Go"},
         {" \n", "it is empty"}};
     for (size_t i = 0; i < array_len(rows); i++)
@@ -119,6 +125,8 @@ static void go_failures_go_to_the_tests_that_caused_them(void **state)
     assert_reads(GO("run", "A") SAYS("A", "log.Fatal") GO("fail", ""), "0|m > A: log.Fatal");
     assert_reads(GO("fail", "A") GO("run", "A") GO("pass", "A") GO("pass", ""), "0|m > A: ");
     assert_reads(GO("pass", "A") "{'Action':'fa", "a line of Go's JSON is broken");
+    assert_reads(GO("fail", "A/x/y") GO("fail", "A#01") GO("fail", "A") GO("fail", "A/x/yz"),
+                 "0|m > A/x/y: |m > A#01: |m > A/x/yz: ");
     assert_reads(GO("run", "BenchmarkA") GO("pass", ""), "0");
     assert_reads("{'ImportPath':'n','Action':'build-output','Output':'undefined: x'}\n"
                  "{'Action':'fail','Package':'m','FailedBuild':'n'}\n", "0|m: undefined: x");
@@ -169,6 +177,58 @@ static void the_most_failures_fit_into_one_request(void **state)
     assert_string_equal(buf_text(&error), "it has more than 1000 failed tests");
 }
 
+/* Each row's file has `count` copies of its middle, in which # stands for the copy's number. */
+static void large_files_are_read_or_refused(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *head, *middle, *tail;
+        int count;
+        const char *expected; /* the start of the result */
+    } rows[] = {
+        {"{'coverageMap': [", "0,",
+         "0], 'testResults': [{'assertionResults': [{'status': 'passed'}]}]}",
+         JSON_LIMIT_VALUES_MAX, "1"},
+        {"{'failures': [[", "0,", "0]]}", JSON_LIMIT_VALUES_MAX,
+         "its JSON has an entry with too many values"},
+        {"{'Action':[", "0,", "0]}", JSON_LIMIT_VALUES_MAX,
+         "a line of Go's JSON has too many values"},
+        {GO("run", "A"), "{'ImportPath':'#'}\n", "", GO_EVENTS_TESTS_MAX,
+         "it has more than 250000 tests"},
+        {"", GO("fail", "A#"), "", PLANNER_TESTS_MAX + 2, "it has more than 1000 failed tests"},
+        {GO("fail", "A") "{'Action':'fail','Package':'m','Test':'A", "/", "'}", 500000,
+         "0|m > A///"},
+        {"<testsuite>", "<a>", "", 300000, "its XML has too many levels"},
+        {"<testsuite", " a#=''", "/>", 300000, "its XML has too many levels"}};
+    for (size_t i = 0; i < array_len(rows); i++) {
+        struct buf file cleanup(buf_deinit) = {0}, read cleanup(buf_deinit) = {0};
+        size_t len = strcspn(rows[i].middle, "#");
+        buf_append_text(&file, rows[i].head);
+        for (int copy = 0; copy < rows[i].count; copy++) {
+            buf_append(&file, rows[i].middle, len);
+            if (rows[i].middle[len] != 0)
+                buf_printf(&file, "%d%s", copy, rows[i].middle + len + 1);
+        }
+        buf_append_text(&file, rows[i].tail);
+        read_into(buf_text(&file), &read);
+        if (!bytes_starts_with(buf_view(&read), bytes_text(rows[i].expected)))
+            fail_msg("row %zu: %s", i, buf_text(&read));
+    }
+}
+
+static void the_tests_of_all_files_count_towards_the_limit(void **state)
+{
+    (void)state;
+    const struct bytes file = bytes_literal("<testsuite><testcase/></testsuite>");
+    struct buf error cleanup(buf_deinit) = {0};
+    struct results results cleanup(results_deinit);
+    results_init(&results, "/app", NULL);
+    results.name_count = RESULTS_TESTS_MAX - 1;
+    assert_true(results_add(&results, file, true, &error));
+    assert_false(results_add(&results, file, true, &error));
+    assert_string_equal(buf_text(&error), "it has more than 1000000 tests");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -176,6 +236,8 @@ int main(void)
         cmocka_unit_test(go_failures_go_to_the_tests_that_caused_them),
         cmocka_unit_test(timeouts_of_go_and_junit_are_recognised),
         cmocka_unit_test(the_most_failures_fit_into_one_request),
+        cmocka_unit_test(large_files_are_read_or_refused),
+        cmocka_unit_test(the_tests_of_all_files_count_towards_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

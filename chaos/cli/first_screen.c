@@ -14,6 +14,24 @@
 #include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
 
+/* Lists the user's files that the start depended on, each once. */
+static json_t *list_inputs(const struct first_screen *screen)
+{
+    const struct config *config = screen->cluster->config;
+    json_t *all cleanup(json_release) = json_copy(config->inputs);
+    json_t *distinct cleanup(json_release) = json_object(), *list = json_array();
+    json_array_extend(all, screen->plans->inputs);
+    if (config->auth != NULL)
+        json_array_append_new(all, text_json_new(config->auth));
+    if (config->tls != NULL && strcmp(config->tls, CONFIG_TLS_AUTO) != 0)
+        json_array_append_new(all, text_json_new(config->tls));
+    json_each(path, all)
+        json_object_set(distinct, json_string_value(path), path);
+    json_each_member(name, path, distinct)
+        json_array_append(list, path);
+    return list;
+}
+
 void first_screen_print_json(const struct first_screen *screen)
 {
     const struct cluster *cluster = screen->cluster;
@@ -34,6 +52,7 @@ void first_screen_print_json(const struct first_screen *screen)
     if (json_array_size(dax) > 0)
         json_object_set(all, "dax", dax);
     cluster_tls_describe(&cluster->tls, all);
+    json_object_set_new(all, "inputs", list_inputs(screen));
     json_dumpf(all, stdout, JSON_COMPACT);
     fputc('\n', stdout);
 }

@@ -14,6 +14,7 @@ struct first_screen {
     bool data_is_temporary;
     const char *log;               /* of a detached cluster; else NULL */
     const struct table_load *load; /* NULL: no tables were loaded */
+    const struct table_plans *plans;
 };
 
 void first_screen_print(const struct first_screen *screen);

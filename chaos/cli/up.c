@@ -151,7 +151,8 @@ static void announce(struct up *up)
                                   .data = up->data,
                                   .data_is_temporary = up->data_is_ours,
                                   .log = up->options.detach ? up->detach.log : NULL,
-                                  .load = up->load};
+                                  .load = up->load,
+                                  .plans = up->plans};
     control_find_addresses(up->control, screen.door, screen.control);
     up->control->starting = up->cluster.before_ready = false;
     uv_timer_stop(&up->wait_timer);

@@ -3611,6 +3611,11 @@ components:
         dax: {type: array, items: {$ref: "#/components/schemas/DaxCluster"}, description: "The DAX clusters, if any."}
         log: {type: string, description: "With `--detach`, the path of the log."}
         tls: {$ref: "#/components/schemas/Tls"}
+        inputs:
+          type: array
+          items: {type: string}
+          description: The files and directories of settings, tables, items, users and certificates that the start read
+            or looked for. Relative paths begin at the working directory. A cache of test results can watch them.
 
     LoadedTable:
       description: A table that was loaded or saved. A kept table has only its name and state.

@@ -9,6 +9,7 @@
 #include <stdio.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/base/text/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -118,6 +119,7 @@ const char *reader_path(struct reader *reader, const struct node *node)
     const char *slash = *node->text == '/' ? NULL : strrchr(reader->file, '/');
     char *path cleanup(text_release) = text_new(
         "%.*s%s", slash != NULL ? (int)(slash + 1 - reader->file) : 0, reader->file, node->text);
+    json_array_append_new(reader->inputs, text_json_new(path));
     return bytes_copy_text(reader->arena, bytes_text(path));
 }
 

@@ -64,6 +64,7 @@ struct reader {
     uint64_t bad; /* keys of the shape that was read last, with something wrong in what they hold */
     bool ids_lost;    /* a fault could not be read, and so perhaps an id that others name */
     bool reads_files; /* the files that the text names may be opened */
+    json_t *inputs;   /* if not NULL, reader_path adds each path to this array */
 };
 
 struct shape;

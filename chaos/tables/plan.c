@@ -29,6 +29,7 @@ void plans_init(struct table_plans *plans, uint16_t region, const struct account
     arena_init(&plans->arena);
     plans->note_parts = arena_array(&plans->arena, struct plan_note, PLAN_NOTES_MAX);
     plans->parameters = plans_own(plans, json_object());
+    plans->inputs = plans_own(plans, json_array());
     plans->used_parameters = plans_own(plans, json_object());
 }
 

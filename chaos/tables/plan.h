@@ -116,6 +116,7 @@ struct table_plans {
     struct plan_note *note_parts; /* of each kept note */
     /* The text of each file by its name, if the files came in a request. NULL: they are on disk. */
     const json_t *texts;
+    json_t *inputs; /* the paths of tables and items, and of the files that these include */
     /* For what a file refers to. NULL: there are no other files, or no environment variables. */
     bool (*read_text)(const char *path, struct buf *to, struct buf *error);
     char *(*get_variable)(const char *name);

@@ -42,6 +42,7 @@ void config_init(struct config *config)
     config->control = xstrdup("127.0.0.1:8474");
     config->listen = xstrdup("127.0.0.1");
     config->service.mapping = json_object();
+    config->inputs = json_array();
 }
 
 void config_deinit(struct config *config)
@@ -62,6 +63,7 @@ void config_deinit(struct config *config)
     config_clear_store_urls(config);
     buf_deinit(&config->users);
     json_decref(config->homes);
+    json_decref(config->inputs);
     json_decref(config->service.mapping);
     arena_deinit(&config->service.arena);
     sources_deinit(&config->sources);

@@ -100,6 +100,7 @@ struct config {
     json_t *homes;                   /* rule sets by table (homes_file.h); owned; NULL: none */
     char *functions; /* texts of chaos/scenario/function.h, with commas between them; or NULL */
     struct table_sources sources;
+    json_t *inputs;           /* the paths of the file and of the files that it names; owned */
     char *auth;               /* the file of users; NULL: signatures are not verified */
     struct buf users;         /* its text, after config_load_users */
     char *kinesis;            /* REGION=URL[,...]; may be NULL */

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/homes_file.h"
 #include "conflict/base/alloc.h"
@@ -413,9 +414,13 @@ bool config_read(struct config *config, const char *path, struct bytes text, boo
     struct arena arena cleanup(arena_deinit) = {0};
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;
-    struct config_reader file = {
-        .reader = {.file = path, .arena = &arena, .error = error, .reads_files = reads_files},
-        .config = config};
+    struct config_reader file = {.reader = {.file = path,
+                                            .arena = &arena,
+                                            .error = error,
+                                            .reads_files = reads_files,
+                                            .inputs = config->inputs},
+                                 .config = config};
+    json_array_append_new(config->inputs, text_json_new(path));
     bool good = document_parse(&arena, path, text, DOCUMENT_FULL | DOCUMENT_MAY_BE_EMPTY, documents,
                                &count, error);
     if (good && count > 0 && !node_is_null(documents[0]))

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <stdarg.h>
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/tables/sources/template_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
@@ -104,8 +105,9 @@ static bool read_beside(struct service *service, const char *name, struct buf *t
     const char *slash = *name != '/' ? strrchr(service->file, '/') : NULL;
     int len = slash != NULL ? (int)(slash + 1 - service->file) : 0;
     struct buf ignored cleanup(buf_deinit) = {0};
-    bool good = plans->read_text != NULL &&
-                plans->read_text(print(service, "%.*s%s", len, service->file, name), to, &ignored);
+    const char *path = print(service, "%.*s%s", len, service->file, name);
+    json_array_append_new(plans->inputs, text_json_new(path));
+    bool good = plans->read_text != NULL && plans->read_text(path, to, &ignored);
     service->scope->steps += (uint32_t)(to->len / STEP_BYTES);
     return good;
 }

@@ -9,6 +9,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/tables/item_reader.h"
 #include "chaos/tables/sources/table_file.h"
 #include "chaos/tables/text_file.h"
@@ -211,6 +212,7 @@ static bool read_tables(struct table_plans *plans, const json_t *paths, struct b
     bool good = true;
     for (size_t i = 0; i < json_array_size(paths); i++) {
         const char *path = text_at(paths, i);
+        json_array_append_new(plans->inputs, text_json_new(path));
         good &= plans->texts != NULL        ? read_given_file(plans, path, error)
                 : is_of_kind(path, S_IFDIR) ? read_table_folder(plans, path, error)
                                             : read_named_file(plans, path, error);
@@ -232,6 +234,7 @@ static bool assign_items(struct table_plans *plans, const char *pair, struct buf
     bool found = false, joins = false;
     if (name == NULL)
         return false;
+    json_array_append_new(plans->inputs, text_json_new(path));
     for (struct table_plan *plan = plans->first; plan != NULL; plan = plan->next) {
         if (strcmp(name, plan->name) != 0 &&
             (plan->logical_id == NULL || strcmp(name, plan->logical_id) != 0))

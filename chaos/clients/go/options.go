@@ -4,6 +4,9 @@ package tidemarktest
 
 import (
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 	"unicode/utf8"
@@ -17,6 +20,7 @@ type options struct {
 	items                 map[string][]string
 	parameters            map[string]string
 	homes                 []homes
+	dir, tempDir          string // of the cluster; if empty, those of the calling test
 	endpoint              string
 	timeout, turnTimeout  time.Duration
 }
@@ -27,17 +31,20 @@ type homes struct {
 	params []Param
 }
 
+// ConfigFile names the cluster's YAML file, as "tidemark up --config" does. Other options override its settings.
+func ConfigFile(path string) Option { return Args("--config=" + path) }
+
 // Regions names the cluster's Regions. The first is the default of SDKs.
 func Regions(names ...string) Option { return func(o *options) { o.regions = names } }
 
 // Tables loads files or directories of tables, such as CloudFormation templates.
 func Tables(paths ...string) Option {
-	return func(o *options) { o.tables = append(o.tables, trackInputs(paths)...) }
+	return func(o *options) { o.tables = append(o.tables, paths...) }
 }
 
 // Items loads files of items into one of the [Tables].
 func Items(table string, paths ...string) Option {
-	return func(o *options) { o.items[table] = append(o.items[table], trackInputs(paths)...) }
+	return func(o *options) { o.items[table] = append(o.items[table], paths...) }
 }
 
 // TemplateParameter sets a parameter of the templates in [Tables].
@@ -75,7 +82,48 @@ func collect(opts []Option) options {
 	for _, apply := range opts {
 		apply(&o)
 	}
+	o.trackInputs(o.paths())
 	return o
+}
+
+// pinDirectories returns an option that keeps the present working and temporary directories, which a later test may
+// replace with its own. It must be the last option. If a named file exists only in the later working directory, as
+// after os.Chdir in TestMain, that directory is used.
+func pinDirectories() Option {
+	dir, _ := os.Getwd() // empty after an error
+	tempDir := os.TempDir()
+	return func(o *options) {
+		o.dir, o.tempDir = dir, tempDir
+		paths := o.paths()
+		for _, arg := range o.args {
+			paths = append(paths, arg[strings.LastIndex(arg, "=")+1:])
+		}
+		if slices.ContainsFunc(paths, func(path string) bool { return !exists(o.resolve(path)) && exists(path) }) {
+			o.dir = ""
+		}
+	}
+}
+
+func exists(path string) bool {
+	_, err := os.Stat(path)
+	return err == nil
+}
+
+// resolve returns the path under which this process finds a file of the options.
+func (o options) resolve(path string) string {
+	if o.dir == "" || filepath.IsAbs(path) {
+		return path
+	}
+	return o.dir + string(filepath.Separator) + path // Join would resolve ".." without regard to links
+}
+
+// paths returns the files and directories of tables and items.
+func (o options) paths() []string {
+	all := slices.Clone(o.tables)
+	for _, paths := range o.items {
+		all = append(all, paths...)
+	}
+	return all
 }
 
 // loadFlags returns the flags that "up" and "tables load" share.

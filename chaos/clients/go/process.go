@@ -45,7 +45,10 @@ func startProcess(o options) (p *process, control string, err error) {
 	}
 	ctx, terminate := context.WithCancel(context.Background())
 	p = &process{terminate: terminate, ended: make(chan struct{})}
-	cmd := command(ctx, slices.Concat(args, o.loadFlags(), o.args))
+	cmd := command(ctx, o.dir, slices.Concat(args, o.loadFlags(), o.args))
+	if o.tempDir != "" {
+		cmd.Env = append(cmd.Env, "TMPDIR="+o.tempDir)
+	}
 	output, stdout := io.Pipe()
 	cmd.Stdout, cmd.Stderr = stdout, &p.log
 	go func() {
@@ -58,7 +61,7 @@ func startProcess(o options) (p *process, control string, err error) {
 	go p.followRunner()
 
 	timer := time.AfterFunc(o.timeout, terminate)
-	control, err = readUntilReady(output)
+	started, err := readUntilReady(output)
 	go io.Copy(io.Discard, output)
 	if !timer.Stop() {
 		err = fmt.Errorf("the cluster was not ready after %v", o.timeout)
@@ -67,22 +70,27 @@ func startProcess(o options) (p *process, control string, err error) {
 		p.stop()
 		return nil, "", fmt.Errorf("%w:\n%s", err, &p.log)
 	}
-	return p, control, nil
+	o.trackInputs(started.Inputs)
+	return p, started.Control, nil
+}
+
+type upOutput struct {
+	Control string
+	Inputs  []string
 }
 
 // readUntilReady reads the output of "up --json": a line of JSON, and later the line "ready".
-func readUntilReady(output io.Reader) (control string, err error) {
+func readUntilReady(output io.Reader) (started upOutput, err error) {
 	lines := bufio.NewReader(output)
 	first, err := lines.ReadBytes('\n')
 	for line := ""; err == nil && line != "ready\n"; {
 		line, err = lines.ReadString('\n')
 	}
 	if err != nil {
-		return "", errors.New("the cluster did not start")
+		return started, errors.New("the cluster did not start")
 	}
-	var addresses struct{ Control string }
-	err = json.Unmarshal(first, &addresses)
-	return addresses.Control, err
+	err = json.Unmarshal(first, &started)
+	return started, err
 }
 
 // followRunner ends the cluster if "go test" is killed, because the test binary survives that.
@@ -113,10 +121,15 @@ func (c *Cluster) Log() string {
 // Command runs the program tidemark with args against this cluster, and returns its standard output.
 func (c *Cluster) Command(t testing.TB, args ...string) string {
 	t.Helper()
+	return c.commandIn(t, "", args)
+}
+
+func (c *Cluster) commandIn(t testing.TB, dir string, args []string) string {
+	t.Helper()
 	ctx, cancel := context.WithTimeout(context.Background(), c.options.timeout)
 	defer cancel()
 	var stderr tail
-	cmd := command(ctx, args)
+	cmd := command(ctx, dir, args)
 	cmd.Env, cmd.Stderr = append(cmd.Env, "TIDEMARK_CONTROL="+c.control), &stderr
 	output, err := cmd.Output()
 	if err != nil {
@@ -126,11 +139,11 @@ func (c *Cluster) Command(t testing.TB, args ...string) string {
 }
 
 // command prepares a call of tidemark. It drops TIDEMARK_UP_*, which are for a cluster that the user starts by hand.
-func command(ctx context.Context, args []string) *exec.Cmd {
+func command(ctx context.Context, dir string, args []string) *exec.Cmd {
 	program, err := findProgram()
 	cmd := exec.CommandContext(ctx, program, args...)
-	cmd.Err = err
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "TIDEMARK_UP_") })
+	cmd.Err, cmd.Dir = err, dir
+	cmd.Env = slices.DeleteFunc(cmd.Environ(), func(v string) bool { return strings.HasPrefix(v, "TIDEMARK_UP_") })
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
 	cmd.WaitDelay = stopTimeout
 	return cmd

@@ -17,6 +17,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -50,10 +51,12 @@ func Start(t testing.TB, opts ...Option) *Cluster {
 }
 
 // Shared returns a function that gives all tests of a package the same cluster, after a [Cluster.Reset].
-// The cluster starts at the first call, and ends with the test binary.
+// The cluster starts at the first call, and ends with the test binary. It has the working and temporary directories
+// of the call of Shared, and the other environment variables of the first test.
 //
 //	var cluster = tidemarktest.Shared(tidemarktest.Tables("orders.yaml"))
 func Shared(opts ...Option) func(testing.TB) *Cluster {
+	opts = append(slices.Clip(opts), pinDirectories())
 	startOnce := sync.OnceValues(func() (*Cluster, error) { return start(collect(opts)) })
 	return func(t testing.TB) *Cluster {
 		t.Helper()
@@ -151,14 +154,14 @@ func (c *Cluster) loadTables(t testing.TB) {
 	if _, err := findProgram(); err == nil {
 		_, address, _ := strings.Cut(c.Endpoint(), "://")
 		args := append([]string{"tables", "load", "--endpoint=" + address}, o.loadFlags()...)
-		c.Command(t, append(append(args, "--"), o.tables...)...)
+		c.commandIn(t, o.dir, append(append(args, "--"), o.tables...))
 		return
 	}
 	read := func(paths []string) map[string]string {
 		t.Helper()
 		texts := map[string]string{}
 		for _, path := range paths {
-			texts[path] = readText(t, path)
+			texts[path] = readText(t, o.resolve(path))
 		}
 		return texts
 	}

@@ -108,3 +108,40 @@ func TestAWaitForATurnNamesTheHolder(t *testing.T) {
 	})
 	equal(t, count(t, c, usa, "a"), "1")
 }
+
+func TestASiblingWithALongerNameWaitsForItsTurn(t *testing.T) {
+	c := shared(t)
+	t.Run("GET /orders", func(holder *testing.T) {
+		c.Reset(holder)
+		t.Run("GET /orders/42", func(t *testing.T) {
+			fails(t, "in use by "+holder.Name(), func(t testing.TB) { Attach(t, c.Control(), TurnTimeout(1)) })
+		})
+		holder.Run("a/child", func(t *testing.T) {
+			t.Run("grandchild", func(t *testing.T) { Attach(t, c.Control(), TurnTimeout(1)) })
+		})
+		Attach(named{holder, holder.Name() + "/of another framework"}, c.Control(), TurnTimeout(1))
+	})
+}
+
+func TestSharedOutlivesTheDirectoriesOfItsFirstTest(t *testing.T) {
+	cluster := Shared(usual...)
+	t.Run("first", func(t *testing.T) {
+		t.Chdir(t.TempDir())
+		t.Setenv("TMPDIR", t.TempDir())
+		t.Setenv("TIDEMARK_CONTROL", cluster(t).Control())
+		t.Setenv("TIDEMARK_EXPLORE", "1")
+		cluster(t)
+	})
+	c := cluster(t)
+	defer c.process.stop()
+	equal(t, count(t, c, usa, "seed"), "7")
+}
+
+func TestSharedFindsAFileWhereTestMainHasMovedTo(t *testing.T) {
+	cluster := Shared(ConfigFile("cluster.yaml"))
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("cluster.yaml", []byte("regions: [sa-east-1]"), 0o666))
+	c := cluster(t)
+	defer c.process.stop()
+	equal(t, strings.Join(c.Regions(), " "), "sa-east-1")
+}

@@ -8,7 +8,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -33,7 +32,7 @@ func (c *Cluster) takeTurn(t testing.TB) {
 	entry, _ := turns.LoadOrStore(c.id, new(turn))
 	u, path := entry.(*turn), filepath.Join(lockDir, "tidemark-"+c.id+".lock")
 	for deadline := time.Now().Add(c.options.turnTimeout); ; time.Sleep(pollInterval) {
-		err := u.tryTake(t.Name(), path)
+		err := u.tryTake(t, path)
 		if !errors.Is(err, errInUse) {
 			must(t, err)
 			t.Cleanup(func() { u.release(t.Name()) })
@@ -46,17 +45,17 @@ func (c *Cluster) takeTurn(t testing.TB) {
 	}
 }
 
-func (u *turn) tryTake(test, path string) (err error) {
+func (u *turn) tryTake(t testing.TB, path string) (err error) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	if len(u.holders) == 0 {
 		if u.unlock, err = tryLock(path); err != nil {
 			return fmt.Errorf("%w (the lock is %s)", err, path)
 		}
-	} else if last := u.holders[len(u.holders)-1]; !strings.HasPrefix(test+"/", last+"/") {
+	} else if last := u.holders[len(u.holders)-1]; !isWithin(t, last) {
 		return fmt.Errorf("%w by %s", errInUse, last)
 	}
-	u.holders = append(u.holders, test)
+	u.holders = append(u.holders, t.Name())
 	return nil
 }
 

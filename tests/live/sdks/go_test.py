@@ -103,6 +103,21 @@ class Suite(unittest.TestCase):
         os.utime(self.module / "twin/orders.yaml", (1, 1))
         self.assertRegex(run(self.module, *command), r"suite\t\(cached\)\n.*twin\t\d")
 
+    def test_a_change_of_any_file_behind_the_config_is_not_cached(self):
+        files = {"cluster.yaml": "regions: [us-east-1, eu-west-1]\ntables: serverless.yml\nitems: {orders: items}\n"
+                                 "homes: {orders: {map: {id: tenants.csv}}}\n",
+                 "serverless.yml": "service: shop\nprovider: {name: aws}\nresources: ${file(included.yml)}\n",
+                 "included.yml": TABLES.read_text(), "tenants.csv": "a,us-east-1\n", "items/b.json": '{"id": "b"}'}
+        (self.module / "infra/items").mkdir(parents=True)
+        for name, text in files.items():
+            (self.module / "infra" / name).write_text(text)
+        command = "go", "test", "-vet=off", "-run=ConfigFile", "."
+        run(self.module, *command)
+        for name in files:
+            self.assertIn("(cached)", run(self.module, *command))
+            os.utime(self.module / "infra" / name, (1, 1))
+            self.assertNotIn("(cached)", run(self.module, *command), name)
+
     def test_parallel_packages_take_turns_at_one_cluster(self):
         with Cluster((USA, EUROPE)) as cluster:
             output = run(self.module, "go", "test", "-v", "-p=2", "-run=Attached", "./...",

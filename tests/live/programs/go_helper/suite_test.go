@@ -110,3 +110,7 @@ func TestUntilKilled(t *testing.T) {
 	fmt.Println("started", os.Getpid())
 	time.Sleep(time.Hour)
 }
+
+func TestConfigFile(t *testing.T) {
+	countTo(t, tidemarktest.Start(t, tidemarktest.ConfigFile("infra/cluster.yaml")).Config(""), 1)
+}

@@ -20,7 +20,7 @@
     <project.build.outputTimestamp>2000-01-01T00:00:00Z</project.build.outputTimestamp>
   </properties>
 
-  <!-- Users choose the versions of both. The SDK also brings the JSON parser. -->
+  <!-- Users choose the versions of both. -->
   <dependencies>
     <dependency>
       <groupId>software.amazon.awssdk</groupId>

@@ -89,7 +89,8 @@ class Maven(unittest.TestCase):
             self.assertRegex(text, rf'<testcase [^>]*classname="\w+\.{name}')
 
     def test_the_example_and_each_method_in_junit_6(self):
-        self.passes(["OrdersTest", "MethodsTest", "SearchTest", "StartTest"], TIDEMARK_UP_REGIONS="not for a helper")
+        self.passes(["OrdersTest", "MethodsTest", "SearchTest", "StartTest", "TurnTest", "JsonTextTest"],
+                    TIDEMARK_UP_REGIONS="not for a helper")
 
     def test_nested_and_parallel_tests_with_programs_on_the_path(self):
         launcher = WORK / "launcher/tidemark"

@@ -14,13 +14,17 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import software.amazon.awssdk.core.SdkBytes;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.services.dynamodb.DynamoDbAsyncClient;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
+import software.amazon.awssdk.services.dynamodb.model.AttributeValue;
 import software.amazon.awssdk.services.dynamodb.model.InternalServerErrorException;
 import software.amazon.awssdk.services.dynamodb.model.ProvisionedThroughputExceededException;
 import tidemark.Fault;
@@ -40,6 +44,7 @@ class MethodsTest {
     Report report = tidemark.report();
     fails("unknown", report::missing);
     fails("unknown", report::failoverSeconds);
+    fails("unknown", report::failover);
     fails("figures.failover is null", () -> report.json().get("figures").get("failover").asDouble());
     fails("no measurement mising", () -> report.figure("mising"));
     fails("no write to table orders", () -> report.table("orders"));
@@ -59,9 +64,29 @@ class MethodsTest {
     assertEquals(1, report.rpoCount());
     assertEquals(report.json().get("figures").get("rpo_seconds").asDouble(), report.rpoSeconds());
     assertEquals(Double.POSITIVE_INFINITY, report.failoverSeconds());
+    assertEquals(Report.NEVER, report.failover());
+    assertEquals(report.rpoSeconds(), report.rpo().toNanos() / 1e9, 1e-9);
+    assertEquals(report.rpo(), report.duration("rpo_seconds"));
+    fails("rto of us-east-1 is unknown", () -> report.duration("rto", USA));
     fails("rto of us-east-1 is unknown", () -> report.figure("rto", USA));
     assertTrue(report.toString().contains("orders"));
     assertEquals("é \"😀\"\n", tidemark.lost().get(0).get("key").get("id").get("S").asString());
+  }
+
+  @Test
+  @SuppressWarnings("unchecked") // the SDK's builders take arrays of a generic type
+  void missingWriteHasTypedMembers() {
+    usa.createTable(table -> table.tableName("scans").billingMode("PAY_PER_REQUEST")
+        .keySchema(k -> k.attributeName("b").keyType("HASH"), k -> k.attributeName("n").keyType("RANGE"))
+        .attributeDefinitions(
+            a -> a.attributeName("b").attributeType("B"), a -> a.attributeName("n").attributeType("N")));
+    var key = Map.of("b", AttributeValue.fromB(SdkBytes.fromUtf8String("???")), "n", AttributeValue.fromN("1.5"));
+    usa.putItem(put -> put.tableName("scans").item(key));
+    tidemark.wipe(USA);
+    var write = tidemark.missingWrites().get(0);
+    assertEquals(List.of("scans", key, USA, "put", "lost_with_disk", false, Optional.empty()), List.of(
+        write.table(), write.key(), write.region(), write.operation(), write.why(), write.doubtful(), write.unit()));
+    assertEquals(0, Duration.between(write.time(), Instant.now()).toHours());
   }
 
   @Test
@@ -154,6 +179,9 @@ class MethodsTest {
     tidemark.reset();
     add(europe, "a");
     assertEquals(1, tidemark.strays().size());
+    var stray = tidemark.strayWrites().get(0);
+    assertEquals(List.of("a", EUROPE, USA, "UpdateItem", "written"),
+        List.of(stray.key().get("id").s(), stray.region(), stray.home(), stray.operation(), stray.outcome()));
   }
 
   @Test

@@ -95,6 +95,15 @@ class SearchTest {
   }
 
   @Test
+  void skipUnderFaultFails() {
+    var skipped = fails("was skipped", () -> tidemark.explore(o -> o.faults("lost-answer"), () -> {
+      add(db, "a");
+      tidemark.withoutFaults(() -> assumeTrue(count(db, "a") == 1));
+    }));
+    assertEquals(TestAbortedException.class, skipped.getCause().getClass());
+  }
+
+  @Test
   void noVerdictFails() {
     fails("request", () -> tidemark.explore(() -> {}));
     fails(TidemarkException.class, "gremlins", () -> tidemark.explore(o -> o.faults("gremlins"), this::addOnce));

@@ -51,7 +51,8 @@ class StartTest {
 
   @Test
   void outlivesItsStartingThreadAndAnAttachment(@TempDir Path folder) throws Exception {
-    var start = new FutureTask<>(Tidemark.builder().regions(EUROPE, USA).args("--tls=auto", "--log-level=info")::build);
+    String config = Files.writeString(folder.resolve("cluster.yaml"), "log_level: info").toString();
+    var start = new FutureTask<>(Tidemark.builder().regions(EUROPE, USA).configFile(config).args("--tls=auto")::build);
     Thread thread = new Thread(start);
     thread.start();
     thread.join();

@@ -212,6 +212,11 @@ public abstract class Cluster {
     return strays;
   }
 
+  /** Lists the writes of {@link #strays}, with typed members. */
+  public List<StrayWrite> strayWrites() {
+    return strays().stream().map(StrayWrite::new).collect(Collectors.toList());
+  }
+
   // ---- What happened
 
   /** Waits until every replica has the writes made so far. Fails after 30 s. */
@@ -233,6 +238,11 @@ public abstract class Cluster {
   /** Lists the acknowledged writes that are lost or overwritten. Fails if no write was acknowledged. */
   public List<Json> lost() {
     return request("GET", "/v1/lost?assert=true").get("lost").asList();
+  }
+
+  /** Lists the writes of {@link #lost}, with typed members. */
+  public List<MissingWrite> missingWrites() {
+    return lost().stream().map(MissingWrite::new).collect(Collectors.toList());
   }
 
   /** Returns the last 64 KiB of the cluster's log. It is empty for an attached cluster. */

@@ -38,6 +38,11 @@ public final class ClusterBuilder<T extends Cluster> {
     this.factory = factory;
   }
 
+  /** Names the cluster's YAML file, as {@code tidemark up --config} does. Other settings override it. */
+  public ClusterBuilder<T> configFile(String file) {
+    return args("--config=" + locate(file));
+  }
+
   /** Names the Regions that start at once. */
   public ClusterBuilder<T> regions(String... names) {
     regions.addAll(List.of(names));
@@ -68,7 +73,7 @@ public final class ClusterBuilder<T extends Cluster> {
     return this;
   }
 
-  /** Adds any arguments of {@code tidemark up}, such as {@code --config=cluster.yaml}. */
+  /** Adds any arguments of {@code tidemark up}, such as {@code --clock=wall}. */
   public ClusterBuilder<T> args(String... arguments) {
     args.addAll(List.of(arguments));
     return this;

@@ -58,7 +58,8 @@ final class Control {
     }
     HttpRequest request = HttpRequest.newBuilder(URI.create(url + path))
         .timeout(timeout.plus(wait)).header("Content-Type", "application/json")
-        .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(Json.encode(body))).build();
+        .method(method, body == null ? BodyPublishers.noBody() : BodyPublishers.ofString(JsonText.encode(body)))
+        .build();
     try {
       return read(method + " " + path, HTTP.send(request, HttpResponse.BodyHandlers.ofString()));
     } catch (IOException e) {

@@ -2,8 +2,13 @@
 
 package tidemark;
 
+import java.time.Duration;
+
 /** The measurements of all tables, or of one. Reading an unknown one throws {@link AssertionError} with the reason. */
 public class Figures {
+  /** A time that has not ended. It is longer than any other, and {@code toNanos()} does not overflow. */
+  public static final Duration NEVER = Duration.ofNanos(Long.MAX_VALUE);
+
   private final Json json;
 
   Figures(Json json) {
@@ -30,6 +35,21 @@ public class Figures {
     return figure("failover_at_most");
   }
 
+  /** Returns {@link #rpoSeconds} as a duration. */
+  public Duration rpo() {
+    return durationOf(rpoSeconds());
+  }
+
+  /** Returns {@link #failoverSeconds} as a duration, or {@link #NEVER}. */
+  public Duration failover() {
+    return durationOf(failoverSeconds());
+  }
+
+  /** Returns any measurement that is a time, or {@link #NEVER}. */
+  public Duration duration(String name) {
+    return durationOf(figure(name));
+  }
+
   /** Returns any measurement. Times are seconds, and one that has not ended is infinite. */
   public double figure(String name) {
     return read(json.get("readings").get(name), name);
@@ -38,6 +58,10 @@ public class Figures {
   /** Returns the report, or the table's row of it, as the control API gave it. */
   public Json json() {
     return json;
+  }
+
+  static Duration durationOf(double seconds) {
+    return Duration.ofNanos(Math.round(seconds * 1e9)); // infinity rounds to NEVER
   }
 
   static double read(Json reading, String name) {

@@ -3,48 +3,44 @@
 package tidemark;
 
 import java.math.BigDecimal;
-import java.nio.charset.StandardCharsets;
-import java.time.Duration;
-import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import software.amazon.awssdk.protocols.jsoncore.JsonNode;
-import software.amazon.awssdk.protocols.jsoncore.JsonWriter;
-import software.amazon.awssdk.regions.Region;
 
 /**
  * A value in a response of the control API. Reading a null, an absent member or another type throws
  * {@link AssertionError}, so an unknown figure never reads as 0.
  */
 public final class Json {
-  private final String path;
-  private final JsonNode node;
+  private static final Object ABSENT = new Object();
 
-  private Json(String path, JsonNode node) {
+  private final String path;
+  private final Object node;
+
+  private Json(String path, Object node) {
     this.path = path;
     this.node = node;
   }
 
   static Json parse(String text) {
-    return new Json("response", text.isEmpty() ? null : JsonNode.parser().parse(text));
+    return new Json("response", text.isEmpty() ? ABSENT : JsonText.parse(text));
   }
 
   /** Returns a member of this object. An absent member {@link #isNull is null}. */
   public Json get(String name) {
-    return new Json(path + "." + name, isNull() ? null : node.field(name).orElse(null));
+    Map<?, ?> members = node instanceof Map ? (Map<?, ?>) node : Map.of();
+    return new Json(path + "." + name, members.containsKey(name) ? members.get(name) : ABSENT);
   }
 
   /** Returns whether the value is null or absent. */
   public boolean isNull() {
-    return node == null || node.isNull();
+    return node == null || node == ABSENT;
   }
 
   /** Returns this string. */
   public String asString() {
-    return expect(JsonNode::isString, "a string").asString();
+    return expect(String.class, "a string");
   }
 
   /** Returns this whole number. */
@@ -54,81 +50,42 @@ public final class Json {
 
   /** Returns this number. A time that has not ended, which the API writes as "never", is infinite. */
   public double asDouble() {
-    return !isNull() && "never".equals(node.text()) ? Double.POSITIVE_INFINITY : asNumber().doubleValue();
+    return "never".equals(node) ? Double.POSITIVE_INFINITY : asNumber().doubleValue();
   }
 
   /** Returns this boolean. */
   public boolean asBoolean() {
-    return expect(JsonNode::isBoolean, "a boolean").asBoolean();
+    return expect(Boolean.class, "a boolean");
   }
 
   /** Returns the elements of this array. */
   public List<Json> asList() {
-    return expect(JsonNode::isArray, "an array").asArray().stream()
-        .map(element -> new Json(path + "[]", element)).collect(Collectors.toList());
+    List<?> elements = expect(List.class, "an array");
+    return elements.stream().map(element -> new Json(path + "[]", element)).collect(Collectors.toList());
   }
 
   /** Returns the members of this object. */
   public Map<String, Json> asMap() {
     Map<String, Json> members = new LinkedHashMap<>();
-    expect(JsonNode::isObject, "an object").asObject().keySet().forEach(name -> members.put(name, get(name)));
+    Map<?, ?> object = expect(Map.class, "an object");
+    object.keySet().forEach(name -> members.put((String) name, get((String) name)));
     return members;
   }
 
   /** Returns the value as JSON text. */
   @Override
   public String toString() {
-    return encode(this);
+    return JsonText.encode(isNull() ? null : node);
   }
 
   private BigDecimal asNumber() {
-    return new BigDecimal(expect(JsonNode::isNumber, "a number").asNumber());
+    return expect(BigDecimal.class, "a number");
   }
 
-  private JsonNode expect(Predicate<JsonNode> matches, String type) {
-    if (isNull() || !matches.test(node)) {
-      throw new AssertionError(path + " is " + (node == null ? "absent" : this) + ": expected " + type + ".");
+  private <T> T expect(Class<T> type, String name) {
+    if (!type.isInstance(node)) {
+      throw new AssertionError(path + " is " + (node == ABSENT ? "absent" : this) + ": expected " + name + ".");
     }
-    return node;
-  }
-
-  private Object unwrap() {
-    return isNull() ? null
-        : node.isObject() ? asMap()
-        : node.isArray() ? asList()
-        : node.isNumber() ? asNumber()
-        : node.isBoolean() ? asBoolean() : asString();
-  }
-
-  static String encode(Object value) {
-    JsonWriter writer = JsonWriter.create();
-    write(writer, value);
-    return new String(writer.getBytes(), StandardCharsets.UTF_8);
-  }
-
-  private static void write(JsonWriter writer, Object value) {
-    if (value == null) {
-      writer.writeNull();
-    } else if (value instanceof Json) {
-      write(writer, ((Json) value).unwrap());
-    } else if (value instanceof Map) {
-      writer.writeStartObject();
-      ((Map<?, ?>) value).forEach((name, member) -> write(writer.writeFieldName(name.toString()), member));
-      writer.writeEndObject();
-    } else if (value instanceof Collection) {
-      writer.writeStartArray();
-      ((Collection<?>) value).forEach(element -> write(writer, element));
-      writer.writeEndArray();
-    } else if (value instanceof Boolean) {
-      writer.writeValue((Boolean) value);
-    } else if (value instanceof Number) {
-      writer.writeNumber(value.toString());
-    } else if (value instanceof Duration) {
-      writer.writeValue(((Duration) value).toMillis() + "ms");
-    } else if (value instanceof String || value instanceof Region) {
-      writer.writeValue(value.toString());
-    } else {
-      throw new IllegalArgumentException("A " + value.getClass().getTypeName() + " cannot be sent as JSON.");
-    }
+    return type.cast(node);
   }
 }

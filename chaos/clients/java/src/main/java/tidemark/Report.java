@@ -2,6 +2,8 @@
 
 package tidemark;
 
+import java.time.Duration;
+
 /** What happened to the requests since the last reset. */
 public final class Report extends Figures {
   Report(Json json) {
@@ -16,6 +18,11 @@ public final class Report extends Figures {
   /** Returns a measurement of one Region. */
   public double figure(String name, String region) {
     return read(json().get("region_readings").get(region).get(name), name + " of " + region);
+  }
+
+  /** Returns a time of one Region, such as {@code rto}, or {@link #NEVER}. */
+  public Duration duration(String name, String region) {
+    return durationOf(figure(name, region));
   }
 
   /** Returns the measurements of one table. Fails if the report has no write to it. */

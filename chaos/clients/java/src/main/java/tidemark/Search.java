@@ -88,8 +88,9 @@ final class Search {
         cause = outcome.error;
       }
       if (outcome.error != null && SKIPS.contains(outcome.error.getClass().getName())) {
-        ending = "The test has skipped itself, which ends the search.\n\n";
-        throwCause = !found;
+        ending = "Run " + run.get("run") + " (story " + run.get("story") + ") was skipped, "
+            + "so the search is incomplete. Check assumptions before the search, or within withoutFaults.\n\n";
+        throwCause = run.get("run").asLong() == 1;
         return;
       }
       Map<String, String> result = Map.of("end", outcome.end, "message", outcome.message());

@@ -13,32 +13,30 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.locks.Lock;
-import java.util.concurrent.locks.ReentrantLock;
 
 /** The use of one cluster: started here, attached, or borrowed from {@code tidemark explore}. */
 final class Session {
   static final boolean UNDER_EXPLORE = "1".equals(System.getenv("TIDEMARK_EXPLORE"));
   static final System.Logger LOGGER = System.getLogger("tidemark");
-  private static final Map<URI, Lock> TURNS = new ConcurrentHashMap<>();
+  private static final Map<URI, Turn> TURNS = new ConcurrentHashMap<>();
 
   final Control control;
   final Json environment;
   /** Held by the test that uses the cluster. Sessions with the same cluster share it. */
-  final Lock turn;
+  final Turn turn;
   private final ClusterBuilder<?> settings;
   private Program up;
 
-  /** Starts or attaches. With {@code reset}, an attached cluster first loses what earlier tests have left. */
-  Session(ClusterBuilder<?> settings, boolean reset) {
+  /** Starts or attaches. For JUnit's {@code test}, if not null, an attached cluster is first reset. */
+  Session(ClusterBuilder<?> settings, String test) {
     this.settings = settings;
     boolean ready = false;
     try {
       control = UNDER_EXPLORE ? attach(ClusterBuilder.defaultControl())
           : settings.control != null ? attach(settings.control.toString()) : start();
       environment = readEnvironment();
-      turn = TURNS.computeIfAbsent(control.url, url -> new ReentrantLock(true));
-      prepare(reset || UNDER_EXPLORE);
+      turn = TURNS.computeIfAbsent(control.url, url -> new Turn());
+      prepare(test);
       ready = true;
     } catch (IOException e) {
       throw new TidemarkException("The cluster cannot be set up", e);
@@ -66,7 +64,7 @@ final class Session {
 
   private Control attach(String address) {
     if (!settings.args.isEmpty()) {
-      LOGGER.log(System.Logger.Level.WARNING, "args() is ignored, because the cluster runs already. "
+      LOGGER.log(System.Logger.Level.WARNING, "args() and configFile() are ignored, because the cluster runs already. "
           + "Give these options to the command that starts it.");
     }
     Control attached = new Control(address, settings.timeout, () -> "");
@@ -92,10 +90,10 @@ final class Session {
   }
 
   /** Makes the tables and the homes a part of the baseline. */
-  private void prepare(boolean reset) {
-    turn.lock();
+  private void prepare(String test) {
+    turn.take(test);
     try {
-      if (up == null && reset) {
+      if (up == null && (test != null || UNDER_EXPLORE)) {
         control.send("POST", "/v1/reset", null);
       }
       if (up == null && !(settings.tables.isEmpty() && settings.items.isEmpty())) {
@@ -106,7 +104,7 @@ final class Session {
         control.send("POST", "/v1/baseline", null);
       }
     } finally {
-      turn.unlock();
+      turn.release();
     }
   }
 

@@ -15,7 +15,7 @@ public final class Tidemark extends Cluster implements AutoCloseable {
   private final Session session;
 
   private Tidemark(ClusterBuilder<Tidemark> settings) {
-    session = new Session(settings, false);
+    session = new Session(settings, null);
     try {
       if (settings.setSystemProperties) {
         SystemProperties.set(this, systemProperties());

@@ -5,7 +5,6 @@ package tidemark;
 import java.lang.reflect.Method;
 import java.util.HashSet;
 import java.util.Set;
-import java.util.concurrent.locks.Lock;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
@@ -46,9 +45,13 @@ public final class TidemarkExtension extends Cluster
   }
 
   @Override
-  synchronized Session session() {
+  Session session() {
+    return session("an initializer");
+  }
+
+  private synchronized Session session(String test) {
     if (session == null) {
-      session = new Session(settings, true);
+      session = new Session(settings, test);
     }
     return session;
   }
@@ -65,7 +68,7 @@ public final class TidemarkExtension extends Cluster
           "Under `tidemark explore`, each run needs the same order of calls. Set " + PARALLEL + "=false.");
     }
     users.add(context.getUniqueId());
-    session();
+    session(context.getUniqueId());
     if (settings.setSystemProperties) {
       SystemProperties.set(this, systemProperties());
     }
@@ -86,18 +89,18 @@ public final class TidemarkExtension extends Cluster
   @Override
   public void beforeEach(ExtensionContext context) throws InterruptedException {
     beforeAll(context); // JUnit does not call it for an instance field
-    Lock turn = session().turn;
-    turn.lockInterruptibly();
-    context.getStore(Namespace.create(this)).put(Lock.class, turn);
+    Turn turn = session().turn;
+    turn.take(context.getUniqueId());
+    context.getStore(Namespace.create(this)).put(Turn.class, turn);
     testName = context.getRequiredTestClass().getName() + "." + context.getRequiredTestMethod().getName();
     reset();
   }
 
   @Override
   public void afterEach(ExtensionContext context) {
-    Lock turn = context.getStore(Namespace.create(this)).remove(Lock.class, Lock.class);
+    Turn turn = context.getStore(Namespace.create(this)).remove(Turn.class, Turn.class);
     if (turn != null) { // JUnit calls this method even if beforeEach has failed or was skipped
-      turn.unlock();
+      turn.release();
     }
     afterAll(context);
   }

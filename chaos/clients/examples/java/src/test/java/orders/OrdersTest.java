@@ -30,8 +30,8 @@ class OrdersTest {
 
     Report report = tidemark.report();
     assertEquals(1, report.missing(), report.headline()); // lost or overwritten
-    assertTrue(report.failoverSeconds() < 30);
-    assertEquals("stranded", tidemark.lost().get(0).get("key").get("id").get("S").asString());
+    assertTrue(report.failover().toSeconds() < 30);
+    assertEquals("stranded", tidemark.missingWrites().get(0).key().get("id").s());
   }
 
   DynamoDbClient client(String region) {

@@ -132,22 +132,27 @@ class Jest(JavaScript, unittest.TestCase):
 
 @needs_node
 class Vitest(JavaScript, unittest.TestCase):
-    FILE = "explore.test.mjs"
+    FILE, FAILING = "explore.test.mjs", JavaScript.FAILING | {"fails: later skip"}
     SUITE = """import * as vitest from 'vitest';
 import { start } from 'tidemark';
 import cases from './explore_cases.js';
-cases(vitest);
+const { explore, bug } = cases(vitest);
+vitest.test('fails: later skip', (context) => explore(() => bug().catch(() => context.skip())), 600_000);
 vitest.test('skips', async (context) => {
   const cluster = await start();
   await cluster.explore(() => context.skip()).finally(() => cluster.stop());
 }, 600_000);"""
     RUNNER = RUNNERS / "node_modules/.bin/vitest", "run", "--no-cache", "--reporter=default", "--reporter=json"
 
+    def test_a_skip_under_a_fault_names_its_story(self):
+        self.assertRegex(self.failures["fails: later skip"], r'story "lost-answer@.*"\) was skipped')
+
 
 @needs_python
 class Pytest(Cases, unittest.TestCase):
     BUG, REPLAY, AGAIN = "test_write[add]", "test_replay", f'again: add the argument replay="{STORY}"'
-    FAILING = {BUG, REPLAY, "test_check", "test_own_error", "test_no_request", "test_misspelt", "test_unittest"}
+    FAILING = {BUG, REPLAY, "test_check", "test_own_error", "test_no_request", "test_misspelt", "test_unittest",
+               "test_skip_under_a_fault"}
 
     @classmethod
     def install(cls, project):
@@ -168,12 +173,13 @@ class Pytest(Cases, unittest.TestCase):
                 for failure in (*case.iter("failure"), *case.iter("error"))}
 
     def test_each_test_is_reported_once(self):
-        self.assertRegex(self.output, r"= 7 failed, 8 passed, 2 skipped, 1 xfailed, \d+ warnings? in")
+        self.assertRegex(self.output, r"= 8 failed, 8 passed, 2 skipped, 1 xfailed, \d+ warnings? in")
 
     def test_what_each_failure_says(self):
         for name, part in ((self.BUG, "(?s)assert 6 == 3.*direct cause"), ("test_check", "The check said: "),
                            ("test_own_error", r"KeyError\Z"), ("test_no_request", "sent no request"),
-                           ("test_misspelt", "takes only"), ("test_unittest", "1 finding")):
+                           ("test_misspelt", "takes only"), ("test_unittest", "1 finding"),
+                           ("test_skip_under_a_fault", "was skipped, so the search is incomplete")):
             self.assertRegex(self.failures[name], part)
         self.assertNotIn("pluggy", self.failures[self.BUG])
         self.assertIn("saw 6 points", self.output)

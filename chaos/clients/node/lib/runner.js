@@ -62,4 +62,14 @@ function isSkip(error) {
   return error?.code === 'VITEST_PENDING';
 }
 
-module.exports = { expectStates, isFurtherWorker, isSkip, loneTest, testName, testTimeout };
+/**
+ * Removes the mark that `context.skip()` has left on its test. With it, Vitest would ignore the test's failure.
+ * @param {any} error of that call
+ * @param {any} task the file or the group that holds the test
+ */
+function undoSkip(error, task = globals.__vitest_worker__?.current?.file) {
+  if (task?.result && task.id === error.taskId) task.result.pending = false;
+  for (const child of task?.tasks ?? []) undoSkip(error, child);
+}
+
+module.exports = { expectStates, isFurtherWorker, isSkip, loneTest, testName, testTimeout, undoSkip };

@@ -13,7 +13,7 @@ const { setTimeout: sleep } = require('node:timers/promises');
 const { inspect, stripVTControlCharacters } = require('node:util');
 const { Assertions } = require('./assertions.js');
 const { TidemarkError, refuseUnknown } = require('./error.js');
-const { isSkip, testName, testTimeout } = require('./runner.js');
+const { isSkip, testName, testTimeout, undoSkip } = require('./runner.js');
 const { pathsOf } = require('./up.js');
 
 /** @import * as api from '../index' */
@@ -95,6 +95,8 @@ class Search {
   #body;
   /** @type {string | undefined} Why the search ends before the planner does. */
   #ending;
+  /** Whether a run after the first has skipped the test, which fails the search. */
+  #skippedLater = false;
   /** @type {(outcome: Outcome) => void} Ends the wait for the present run. */
   #drop = () => {};
   /** @type {{error: unknown, rank: number} | undefined} The error that tells most about the verdict. */
@@ -193,7 +195,10 @@ class Search {
         return;
       }
       if (isSkip(error)) {
-        this.#ending = 'The test has skipped itself, which ends the search.';
+        this.#ending = `Run ${run.run} (story "${run.story}") was skipped, so the search is incomplete. ` +
+          'Decide on a skip before the search, or within withoutFaults().';
+        this.#skippedLater = run.run > 1;
+        if (this.#skippedLater) undoSkip(error);
         if (findings === 0) this.#cause = { error, rank: Infinity };
         return;
       }
@@ -270,7 +275,8 @@ class Search {
     for (const { story } of [...report.findings, ...report.unsteady, ...report.hazards]) {
       text = text.replaceAll(` story: ${story}\n`, () => ` again: ${replayOption(story)}\n`);
     }
-    if (this.#ending !== undefined && exitCode !== 0) text = `${this.#ending}\n\n${text}`;
+    const failed = exitCode !== 0 || this.#skippedLater;
+    if (this.#ending !== undefined && failed) text = `${this.#ending}\n\n${text}`;
     if (this.#out) {
       mkdirSync(this.#out, { recursive: true });
       const files = { 'report.html': html, 'junit.xml': junit, 'explore.json': JSON.stringify(report) };
@@ -278,8 +284,9 @@ class Search {
       text += `report: ${path.join(this.#out, 'report.html')}`;
     }
     const cause = this.#cause;
-    if (cause && (isSkip(cause.error) || (report.runs === 1 && report.replay === null))) throw cause.error;
-    if (exitCode !== 0) throw new TidemarkError(text.trimEnd(), { answer: report, cause: cause?.error });
+    const firstFailed = report.runs === 1 && report.replay === null;
+    if (cause && !this.#skippedLater && (isSkip(cause.error) || firstFailed)) throw cause.error;
+    if (failed) throw new TidemarkError(text.trimEnd(), { answer: report, cause: cause?.error });
     if (warn) console.warn(`tidemark: ${text.trimEnd()}`);
     return report;
   }

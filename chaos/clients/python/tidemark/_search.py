@@ -178,6 +178,7 @@ class Search:
                            replay=replay, accept=None if accept is None else _read_accepted(accept), strict=strict,
                            test=test or _present_test())
         self._ending: str | None = None  # why the search ends before the planner does
+        self._skipped_run: int | None = None
         self.cause: BaseException | None = None  # the error that tells most about the verdict
 
     def run(self, play: Callable[[Run], None]) -> Json:
@@ -215,7 +216,9 @@ class Search:
             run = Run(self._cluster, answer)
             play(run)
             if run.error and _is_skip(run.error):
-                self._ending = "The test has skipped itself, which ends the search."
+                self._ending = (f'Run {run.number} (story "{run.story}") was skipped, so the search is incomplete. '
+                                "Decide on a skip before the search, or within without_faults().")
+                self._skipped_run = run.number
                 self.cause = self.cause if findings else run.error
                 return
             message = _message_of(run.error) if run.error and run.end != "timed_out" else ""
@@ -243,9 +246,9 @@ class Search:
                 (self._out / name).write_text(content, encoding="utf-8")
             text += f"report: {self._out / 'report.html'}"
         first_failed = report["runs"] == 1 and report["replay"] is None and not isinstance(self.cause, Overdue)
-        if self.cause and (first_failed or _is_skip(self.cause)):
+        if self.cause and (self._skipped_run == 1 if self._skipped_run else first_failed):
             raise self.cause
-        if answer["exit_code"] != 0:
+        if answer["exit_code"] != 0 or self._skipped_run:
             raise TidemarkError(text.rstrip(), answer=report) from self.cause
         if answer["warn"]:
             warnings.warn(text.rstrip(), TidemarkWarning, stacklevel=3)

@@ -188,4 +188,6 @@ module.exports = ({ test, expect, beforeAll, beforeEach, afterAll }) => {
     fs.appendFileSync('pids', `${cluster.pid}\n`);
     await cluster.explore(bug);
   }, LONG);
+
+  return { explore: (body) => cluster.explore(body, LOST), bug };
 };

@@ -126,6 +126,11 @@ def test_skip_mark():
 
 
 @explore
+def test_skip_at_once():
+    pytest.skip()
+
+
+@explore
 def test_skip_under_a_fault(tidemark, points):
     points.add()
     if points.get() != 3:

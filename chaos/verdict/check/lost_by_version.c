@@ -54,30 +54,66 @@ static uint32_t version_of(struct versions *versions, const struct item_reading 
                : versions_get(versions, reading->item, reading->version, reading->deleted);
 }
 
-/* By item: its greatest version that the survivors are certain to have, or to get. */
-static uint32_t *find_greatest_arrived(const struct tracing *tracing)
+struct greatest { /* versions of one item; 0: it has none */
+    uint32_t acked, deletion;
+    uint32_t arrived; /* acknowledged, and the survivors are certain to have it, or to get it */
+};
+
+static bool is_older(const struct versions *versions, uint32_t a, uint32_t b)
 {
-    const struct versions_entry *entries = tracing->versions->at;
-    uint32_t *greatest = xcalloc(tracing->versions->item_count, sizeof(*greatest));
-    for (uint32_t i = 1; i < tracing->versions->count; i++)
-        if (tracing->marks[i].arrival == TRACING_ARRIVED && entries[i].acked != VERSIONS_NO_OP &&
-            version_compare(entries[i].version, entries[greatest[entries[i].item]].version) > 0)
-            greatest[entries[i].item] = i;
-    return greatest;
+    return version_compare(versions->at[a].version, versions->at[b].version) < 0;
 }
 
-/* After a fault, the members of a strong table apply their logs only when they have a leader again.
- * So a row that is older than a write of a quorum is passed over. Other rows settle all doubt. */
+/* Returns an array by item. */
+static struct greatest *find_greatest(const struct tracing *tracing)
+{
+    const struct versions *versions = tracing->versions;
+    struct greatest *all = xcalloc(versions->item_count, sizeof(*all));
+    for (uint32_t i = 1; i < versions->count; i++) {
+        struct greatest *greatest = &all[versions->at[i].item];
+        if (versions->at[i].deletion && is_older(versions, greatest->deletion, i))
+            greatest->deletion = i;
+        if (versions->at[i].acked == VERSIONS_NO_OP)
+            continue;
+        if (is_older(versions, greatest->acked, i))
+            greatest->acked = i;
+        if (tracing->marks[i].arrival == TRACING_ARRIVED &&
+            is_older(versions, greatest->arrived, i))
+            greatest->arrived = i;
+    }
+    return all;
+}
+
+/* Finds the version that a member of a strong table shows. It keeps no tombstones, so an absent row
+ * stands for a deletion that no acknowledged write follows.
+ *
+ * False: the row is older than a write of a quorum, and may be stale. After a fault, the members
+ * apply their logs only when they have a leader again. */
+static bool interpret_strong_row(const struct tracing *tracing, const struct item_reading *reading,
+                                 const struct greatest *greatest, uint32_t *number)
+{
+    const struct versions *versions = tracing->versions;
+    struct versions_item once_read = versions->items[reading->item];
+    once_read.read = true;
+    if (*number == 0 && versions_may_vanish(versions, &once_read, true))
+        return true;
+    if (*number == 0 && !is_older(versions, greatest->deletion, greatest->acked))
+        *number = greatest->deletion;
+    return !(reading->behind || tracing->died != 0) ||
+           !is_older(versions, *number, greatest->arrived);
+}
+
+/* Takes each item's last version from its rows. Of a strong table, a row settles all doubt. */
 static void take_readings(struct tracing *tracing)
 {
     struct versions *versions = tracing->versions;
-    uint32_t *greatest = find_greatest_arrived(tracing);
+    struct greatest *greatest = find_greatest(tracing);
     for (uint32_t i = 0; i < tracing->options->reading_count; i++) {
         const struct item_reading *reading = &tracing->options->readings[i];
         struct versions_item *item = &versions->items[reading->item];
         uint32_t number = version_of(versions, reading);
-        if (versions_is_strong(versions, item) && (reading->behind || tracing->died != 0) &&
-            version_compare(reading->version, versions->at[greatest[reading->item]].version) < 0)
+        if (versions_is_strong(versions, item) &&
+            !interpret_strong_row(tracing, reading, &greatest[reading->item], &number))
             continue;
         item->read = true;
         item->behind = reading->behind;
@@ -85,7 +121,7 @@ static void take_readings(struct tracing *tracing)
         tracing->marks[number].seen = reading->seen;
         if (reading->image != NULL)
             tracing->marks[number].image = reading->image;
-        if (version_compare(reading->version, versions->at[item->last].version) > 0)
+        if (is_older(versions, item->last, number))
             item->last = number;
     }
     free(greatest);

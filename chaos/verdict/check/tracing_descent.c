@@ -41,6 +41,9 @@ struct heir { /* whose parent is inferred */
     const struct vv *seen_later; /* what the same log had seen at a descendant; NULL: not known */
     bool expired; /* it may be a deletion by Time to Live, which agrees with any other */
     bool found_nothing;
+    /* A write of a strong table. It follows the version before it, even if that one is in doubt.
+     * Otherwise the history would have a fork, which proves that it is not linearizable. */
+    bool strong;
     bool past_loser; /* the search has passed a loser of the ledger, which may descend from the next
                       */
     bool matters;    /* it is kept, or alternative */
@@ -112,7 +115,7 @@ static enum holding holding_of(const struct line *line, const struct heir *heir,
         return NOT_HELD;
     if (mark->arrival != TRACING_ARRIVED && same_log && !heir->matters)
         return HELD; /* both were lost */
-    if (mark->arrival == TRACING_UNSURE)
+    if (mark->arrival == TRACING_UNSURE || (mark->arrival == TRACING_NEVER && heir->strong))
         return PERHAPS_HELD;
     if (mark->arrival == TRACING_NEVER) /* another lost Region may have had it, and built on it */
         return replicated && line->tracing->died & ~tracing_origin(line->tracing, version)
@@ -158,7 +161,7 @@ static uint32_t infer(struct line *line, struct heir *heir)
     enum holding holding = NOT_HELD;
     if (heir->found_nothing && versions_keeps_tombstones(line->tracing->versions, line->item))
         return 0;
-    while (holding != HELD && place-- > 0) {
+    while (holding != HELD && !(heir->strong && parent != 0) && place-- > 0) {
         if (heir->place - place > CANDIDATES_MAX && (parent != 0 || !heir->matters))
             break;
         holding = holding_of(line, heir, place);
@@ -167,7 +170,7 @@ static uint32_t infer(struct line *line, struct heir *heir)
         heir->past_loser |= mark_of(line, place)->in_ledger;
         if (holding == NOT_HELD || !fits(line, heir, place))
             continue;
-        if (parent == 0 && holding != PERHAPS_HELD)
+        if (parent == 0 && (holding != PERHAPS_HELD || heir->strong))
             parent = number_of(line, place);
         else if (heir->matters)
             mark_alternative(line, number_of(line, place));
@@ -205,6 +208,7 @@ static uint32_t infer_parent(struct line *line, uint32_t place)
                             entry->deletion &&
                             versions_final_state(line->tracing->versions, line->item)->expiring,
                         .found_nothing = entry->named,
+                        .strong = line->item->modes == VERSIONS_STRONG,
                         .matters = entry->kept || mark_of(line, place)->alternative};
     return infer(line, &heir);
 }
@@ -214,8 +218,9 @@ static void step_back(struct line *line, uint32_t place)
     struct versions_entry *entry = line->at[place];
     struct tracing_mark *mark = mark_of(line, place);
     line->open -= mark->alternative;
-    mark->doubtful =
-        entry->kept ? line->open > 0 && line->item->modes & VERSIONS_EVENTUAL : mark->alternative;
+    bool may_be_missing = line->item->modes & VERSIONS_EVENTUAL ||
+                          (line->item->modes == VERSIONS_STRONG && mark->arrival == TRACING_UNSURE);
+    mark->doubtful = entry->kept ? line->open > 0 && may_be_missing : mark->alternative;
     line->item->has_unnamed |= !entry->named;
     line->item->has_rpo |= !entry->kept && mark->arrival != TRACING_ARRIVED;
     if (entry->parent == 0 && place > 0)

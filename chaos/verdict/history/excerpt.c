@@ -11,7 +11,7 @@
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
-/* A kept version. Place 0 is the time before the item's first version. */
+/* A version on an item's line. Place 0 is the time before the item's first version. */
 struct step {
     uint32_t version;
     uint32_t absent_before, absent_after; /* the nearest places without a row; after: 0 for none */
@@ -22,7 +22,8 @@ struct cutter {
     const struct history *whole;
     const struct versions *versions;
     enum excerpt_reads reads;
-    uint32_t *places;   /* by version; 0 for one that is not kept */
+    uint32_t *ends;     /* by item: the version at which its line ends */
+    uint32_t *places;   /* by version; 0 for one that is on no line */
     struct step *steps; /* of the item at hand, as are the next */
     uint64_t *ended_ns;
     uint32_t *reached; /* the greatest place of an operation that had ended by then */
@@ -80,15 +81,29 @@ static uint32_t kept_parent(const struct versions *versions, uint32_t number)
     return descends ? entry->parent : 0;
 }
 
-static void lay_steps(struct cutter *cutter, const struct versions_item *item)
+/* Ends each item's line at its last version, or in a strong table at its newest. A read may have
+ * seen a deletion there that is now in doubt, or only in Regions that are down. */
+static void find_ends(struct cutter *cutter)
+{
+    const struct versions *versions = cutter->versions;
+    for (uint32_t i = 1; i < versions->count; i++) {
+        const struct versions_item *item = &versions->items[versions->at[i].item];
+        uint32_t *end = &cutter->ends[versions->at[i].item];
+        if (item->modes != VERSIONS_STRONG)
+            *end = item->last;
+        else if (version_compare(versions->at[*end].version, versions->at[i].version) < 0)
+            *end = i;
+    }
+}
+
+static void lay_steps(struct cutter *cutter, uint32_t end)
 {
     const struct versions *versions = cutter->versions;
     struct step *steps = cutter->steps;
     uint32_t count = 0, absent = 0;
-    for (uint32_t at = item->last; at != 0; at = kept_parent(versions, at))
+    for (uint32_t at = end; at != 0; at = kept_parent(versions, at))
         count++;
-    for (uint32_t at = item->last, place = count; at != 0;
-         at = kept_parent(versions, at), place--) {
+    for (uint32_t at = end, place = count; at != 0; at = kept_parent(versions, at), place--) {
         if (versions->at[at].named && versions->at[at].deletion)
             absent = place;
         steps[place] = (struct step){.version = at, .absent_after = absent};
@@ -181,7 +196,7 @@ static void add_reads(struct cutter *cutter, const bool *chosen)
         if (order[i] >> 32 != item) {
             item = (uint32_t)(order[i] >> 32);
             cutter->ending_count = 0;
-            lay_steps(cutter, &cutter->versions->items[item]);
+            lay_steps(cutter, cutter->ends[item]);
         }
         follow(cutter, (uint32_t)order[i]);
     }
@@ -199,6 +214,7 @@ void excerpt_init(struct excerpt *excerpt, const struct history *whole, const bo
                             .whole = whole,
                             .versions = versions,
                             .reads = reads,
+                            .ends = arena_calloc(&scratch, versions->item_count, sizeof(uint32_t)),
                             .places = arena_calloc(&scratch, versions->count, sizeof(uint32_t)),
                             .steps = arena_calloc(&scratch, versions->count, sizeof(struct step)),
                             .ended_ns = arena_calloc(&scratch, versions->count, sizeof(uint64_t)),
@@ -217,6 +233,7 @@ void excerpt_init(struct excerpt *excerpt, const struct history *whole, const bo
             add_last_look(&cutter, item);
         forked[item] |= !versions->at[i].kept;
     }
+    find_ends(&cutter);
     add_reads(&cutter, chosen);
 }
 

@@ -188,6 +188,8 @@ void replicas_wipe(struct replicas *replicas, uint8_t region)
     struct replicas_copy *copy = &replicas->copies[region];
     uint64_t epoch = copy->epoch + 1;
     evidence_lost(&replicas->evidence, tick(replicas), region, EVIDENCE_LOSS_WIPED, false);
+    if (replicas->mode == TABLE_STRONG)
+        return;
     *copy = replicas->copies[(region + 1) % REPLICAS_REGIONS];
     copy->epoch = epoch;
     copy->count = 0;
@@ -286,7 +288,8 @@ static void read_items(struct replicas *replicas)
     for (uint32_t i = 0; i < READINGS; i++) {
         uint32_t key = i / REPLICAS_REGIONS;
         uint8_t region = (uint8_t)(i % REPLICAS_REGIONS);
-        const struct replicas_write *row = &replicas->writes[replicas->copies[region].stored[key]];
+        uint32_t last = copy_of(replicas, region)->stored[key];
+        const struct replicas_write *row = &replicas->writes[has_row(replicas, last) ? last : 0];
         uint32_t item =
             versions_find_item(evidence->versions, 1, bytes_text(key_text(replicas, key)));
         struct buf encoded cleanup(buf_deinit) = {0}, hex cleanup(buf_deinit) = {0};

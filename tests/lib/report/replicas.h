@@ -58,7 +58,7 @@ void replicas_write_direct(struct replicas *replicas, uint8_t region, uint32_t k
 void replicas_expire(struct replicas *replicas, uint8_t region, uint32_t key);
 /* Delivers up to `count` of the sender's own writes. */
 void replicas_ship(struct replicas *replicas, uint8_t from, uint8_t to, uint32_t count);
-/* The Region loses its disk, and is filled by the next one. */
+/* The Region loses its disk, and is filled by the next one. A strong table loses no write. */
 void replicas_wipe(struct replicas *replicas, uint8_t region);
 /* The one copy loses its last writes, and begins a new epoch. */
 void replicas_cut_power(struct replicas *replicas, uint32_t count);

@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "chaos/verdict/judge/measure.h"
+#include "conflict/base/check.h"
 #include "conflict/base/rng.h"
 #include "conflict/hlc.h"
 #include "tests/lib/report/replicas.h"
@@ -19,6 +20,7 @@ enum { SEEDS = 400, STEPS = 60 };
 struct plan {
     enum table_mode mode;
     bool faults, unanswered, expiring, deleted;
+    bool live; /* the items are read one by one, and not listed */
 };
 
 struct score {
@@ -33,7 +35,9 @@ static void step(struct replicas *replicas, const struct plan *plan, struct rng 
     uint32_t key = (uint32_t)rng_below(rng, REPLICAS_KEYS);
     for (uint8_t to = 0; eventual && to < REPLICAS_REGIONS; to++)
         replicas_ship(replicas, region, to, (uint32_t)rng_below(rng, 3));
-    if (plan->faults && rng_one_in(rng, 25)) {
+    if (plan->faults && plan->mode == TABLE_STRONG && rng_one_in(rng, 15)) {
+        replicas_wipe(replicas, region);
+    } else if (plan->faults && plan->mode != TABLE_STRONG && rng_one_in(rng, 25)) {
         uint8_t victim = eventual ? (uint8_t)rng_below(rng, REPLICAS_REGIONS) : 0;
         if (replicas->copies[victim].epoch == VV_EPOCHS_MAX)
             return; /* the model keeps no former epochs */
@@ -91,12 +95,14 @@ static struct score play(struct plan plan)
         struct rng rng;
         rng_init(&rng, seed);
         struct replicas *replicas = replicas_new(
-            plan.mode, plan.mode == TABLE_STRONG ? "expect: {linearizable: true}" : "");
+            plan.mode,
+            plan.mode == TABLE_STRONG && !plan.deleted ? "expect: {linearizable: true}" : "");
         for (uint32_t i = 0; i < STEPS; i++)
             step(replicas, &plan, &rng);
         replicas_settle(replicas);
         replicas->final->deleted = plan.deleted;
-        replicas->final->listed = !plan.deleted;
+        replicas->final->listed = !plan.deleted && !plan.live;
+        replicas->reads_items = plan.live;
         replicas_judge(replicas);
         compare(replicas, seed, &score);
         replicas_free(replicas);
@@ -139,12 +145,90 @@ static void unnamed_writes_among_conflicts_cause_no_false_claim(void **state)
     assert_true(score.doubtful * 2 < score.overwritten);
 }
 
+static void wipes_in_turn_leave_a_strong_table_linearizable(void **state)
+{
+    (void)state;
+    for (int unanswered = 0; unanswered < 2; unanswered++) {
+        struct plan plan = {TABLE_STRONG, .faults = true, .unanswered = unanswered, .live = true};
+        assert_int_equal(play(plan).doubtful, 0);
+    }
+}
+
+static void strong_items_that_were_not_read_are_only_in_doubt(void **state)
+{
+    (void)state;
+    for (int unanswered = 0; unanswered < 2; unanswered++) {
+        struct plan plan = {TABLE_STRONG, .faults = true, .unanswered = unanswered,
+                            .deleted = true};
+        assert_true(play(plan).doubtful > 0);
+    }
+}
+
+/* A step is a put, a delete, the wipe of the next Region, or the loss of the last write. */
+static struct replicas *judge_strong_item(const char *steps, bool reads_items)
+{
+    struct replicas *replicas = replicas_new(TABLE_STRONG, "");
+    uint32_t *stored = &replicas->copies[0].stored[0];
+    for (uint8_t wiped = 0; *steps != 0; steps++)
+        if (*steps == 'w')
+            replicas_wipe(replicas, wiped++);
+        else if (*steps == 'l')
+            *stored = replicas->writes[*stored].parent;
+        else
+            replicas_request(replicas, 0, *steps == 'p' ? OP_PUT_ITEM : OP_DELETE_ITEM, 0,
+                             JOURNAL_DONE);
+    replicas_observe(replicas);
+    replicas->evidence.ongoing = true;
+    replicas->reads_items = reads_items;
+    replicas_judge(replicas);
+    return replicas;
+}
+
+static void a_deletion_hides_no_loss_of_a_strong_table(void **state)
+{
+    (void)state;
+    static const char *const losses[] = {"pwwl", "pdwwl", "pwwlpd", "pdwwlpd", "ppdwwlpd"};
+    for (size_t i = 0; i < array_len(losses); i++) {
+        struct replicas *read = judge_strong_item(losses[i], true);
+        struct replicas *unread = judge_strong_item(losses[i], false);
+        assert_int_equal(read->outcome.missing.count, 1);
+        assert_false(read->outcome.missing.at[0].doubtful);
+        assert_true(measure(&read->outcome, METRIC_LINEARIZABLE).most == 0);
+        assert_true(unread->outcome.missing.count > 0);
+        replicas_free(read);
+        replicas_free(unread);
+    }
+}
+
+static void a_strong_table_that_is_down_has_no_wrong_order(void **state)
+{
+    (void)state;
+    struct replicas *replicas = replicas_new(TABLE_STRONG, "");
+    for (uint8_t region = 0; region < REPLICAS_REGIONS; region++) {
+        replicas_request(replicas, region, OP_PUT_ITEM, 0, JOURNAL_DONE);
+        replicas_request(replicas, region, OP_DELETE_ITEM, 0, JOURNAL_DONE);
+        replicas_request(replicas, region, OP_GET_ITEM, 0, JOURNAL_DONE);
+    }
+    for (uint8_t region = 0; region < REPLICAS_REGIONS; region++)
+        evidence_lost(&replicas->evidence, ++replicas->now_ns, region, EVIDENCE_LOSS_DOWN, false);
+    replicas_observe(replicas);
+    replicas->evidence.ongoing = replicas->final->lost = true;
+    replicas_judge(replicas);
+    assert_int_equal(replicas->outcome.missing.count, 6);
+    assert_int_equal(measure_check(&replicas->outcome, "chain")->verdict.kind, VERDICT_OK);
+    replicas_free(replicas);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(answered_writes_are_judged_exactly),
         cmocka_unit_test(unnamed_writes_in_one_order_cause_no_doubt),
         cmocka_unit_test(unnamed_writes_among_conflicts_cause_no_false_claim),
+        cmocka_unit_test(wipes_in_turn_leave_a_strong_table_linearizable),
+        cmocka_unit_test(strong_items_that_were_not_read_are_only_in_doubt),
+        cmocka_unit_test(a_deletion_hides_no_loss_of_a_strong_table),
+        cmocka_unit_test(a_strong_table_that_is_down_has_no_wrong_order),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

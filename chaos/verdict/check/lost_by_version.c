@@ -95,7 +95,7 @@ static bool interpret_strong_row(const struct tracing *tracing, const struct ite
     const struct versions *versions = tracing->versions;
     struct versions_item once_read = versions->items[reading->item];
     once_read.read = true;
-    if (*number == 0 && versions_may_vanish(versions, &once_read, true))
+    if (*number == 0 && versions_may_vanish(versions, &once_read))
         return true;
     if (*number == 0 && !is_older(versions, greatest->deletion, greatest->acked))
         *number = greatest->deletion;

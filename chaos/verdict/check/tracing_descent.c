@@ -142,7 +142,8 @@ static bool fits(const struct line *line, const struct heir *heir, uint32_t plac
         !final_lost_replica(versions_final_state(versions, line->item)) &&
         hlc_ms(heir->version.hlc) < hlc_ms(line->at[place]->version.hlc) + versions->tombstone_ms)
         return false;
-    return line->at[place]->deletion || versions_may_vanish(versions, line->item, is_end);
+    return line->at[place]->deletion || versions_may_vanish(versions, line->item) ||
+           (heir->strong && versions_may_predate(versions, line->tracing->ops, line->at[place]));
 }
 
 /* Whether a version that nobody saw may have beaten the one that the heir's Region had got. A

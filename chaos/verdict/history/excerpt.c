@@ -143,11 +143,14 @@ static bool name_absence(const struct cutter *cutter, struct history_op *read, u
     const struct versions *versions = cutter->versions;
     const struct versions_item *item = &versions->items[read->key];
     bool ordering = cutter->reads == EXCERPT_CONDITIONS_TOO;
-    read->unsure = item->vanished || (versions_may_vanish(versions, item, ordering) &&
+    read->unsure = item->vanished || (versions_may_vanish(versions, item) &&
                                       !versions_keeps_tombstones(versions, item));
     if (read->unsure && (ordering || !may_lag(read, item)))
         return false;
     const struct step *floor = &cutter->steps[reached_before(cutter, read->invoke_ns)];
+    if (ordering && floor->version != 0 &&
+        versions_may_predate(versions, cutter->whole->ops, &versions->at[floor->version]))
+        return false;
     uint32_t next = cutter->steps[floor->absent_after].version;
     bool begun =
         next != 0 && cutter->whole->ops[versions->at[next].op].invoke_ns <= read->return_ns;

@@ -114,8 +114,8 @@ struct versions {
     uint64_t named_twice;    /* answers that named the version of another write */
     bool keys_unknown;       /* there may be writes of any item that the history does not have */
     bool has_past;           /* the tables took writes before the history's beginning */
-    bool goes_on;            /* the program may have written more since the history's end */
     bool writes_under_way;   /* as in struct evidence */
+    uint64_t since_ns;       /* the history lacks the requests that ended earlier */
     bool conditions_unknown; /* the journal is too old to tell which writes had a condition */
     bool writes_moved;    /* those of a table that has ended are judged in a relative (family.c) */
     bool tombstones_last; /* no tombstone of the history has become old enough to be dropped */
@@ -187,14 +187,21 @@ static inline bool versions_is_strong(const struct versions *versions,
 {
     return versions->tables[item->table].modes & VERSIONS_STRONG;
 }
-/* Whether the item may have been deleted by a write that no answer named. `later`: also after the
- * history's end. */
+/* Whether the item may have been deleted by a write that no answer named. */
 static inline bool versions_may_vanish(const struct versions *versions,
-                                       const struct versions_item *item, bool later)
+                                       const struct versions_item *item)
 {
     return item->unanswered_delete || versions->keys_unknown ||
-           ((later ? versions->goes_on : versions->writes_under_way) && !item->read) ||
+           (versions->writes_under_way && !item->read) ||
            versions_final_state(versions, item)->expiring;
+}
+
+/* Whether a deletion that ended before the history began may have followed this version. */
+static inline bool versions_may_predate(const struct versions *versions,
+                                        const struct history_op *ops,
+                                        const struct versions_entry *entry)
+{
+    return entry->op != VERSIONS_NO_OP && ops[entry->op].invoke_ns < versions->since_ns;
 }
 
 /* Whether every deletion of the item has left a row. A table drops its tombstones when it loses

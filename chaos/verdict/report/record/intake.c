@@ -145,7 +145,7 @@ static void start(struct intake *intake)
     versions->keys_unknown = evidence->direct_writes > 0;
     versions->has_past = evidence->recent || evidence->resumed;
     versions->past_ms = evidence->past_ms;
-    versions->goes_on = evidence->excerpt;
+    versions->since_ns = evidence->recent ? evidence->began_ns : 0;
     versions->writes_under_way = evidence->writes_under_way;
     versions->began_ms = (uint64_t)fmax(0, (double)evidence->began_wall_ms +
                                                offsets.least_ns / 1e6 - CLOCK_SLACK_MS);

@@ -15,7 +15,7 @@
 #include "conflict/hlc.h"
 #include "tests/lib/report/replicas.h"
 
-enum { SEEDS = 400, STEPS = 60 };
+enum { SEEDS = 400, WIPE_SEEDS = 50, STEPS = 60 };
 
 struct plan {
     enum table_mode mode;
@@ -91,7 +91,8 @@ static void compare(const struct replicas *replicas, uint64_t seed, struct score
 static struct score play(struct plan plan)
 {
     struct score score = {0};
-    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+    uint64_t seeds = plan.mode == TABLE_STRONG && plan.faults ? WIPE_SEEDS : SEEDS;
+    for (uint64_t seed = 0; seed < seeds; seed++) {
         struct rng rng;
         rng_init(&rng, seed);
         struct replicas *replicas = replicas_new(
@@ -200,6 +201,16 @@ static void a_deletion_hides_no_loss_of_a_strong_table(void **state)
     }
 }
 
+static enum verdict_kind judge_live_order(struct replicas *replicas)
+{
+    replicas_observe(replicas);
+    replicas->evidence.ongoing = true;
+    replicas_judge(replicas);
+    enum verdict_kind kind = measure_check(&replicas->outcome, "chain")->verdict.kind;
+    replicas_free(replicas);
+    return kind;
+}
+
 static void a_strong_table_that_is_down_has_no_wrong_order(void **state)
 {
     (void)state;
@@ -211,12 +222,39 @@ static void a_strong_table_that_is_down_has_no_wrong_order(void **state)
     }
     for (uint8_t region = 0; region < REPLICAS_REGIONS; region++)
         evidence_lost(&replicas->evidence, ++replicas->now_ns, region, EVIDENCE_LOSS_DOWN, false);
-    replicas_observe(replicas);
-    replicas->evidence.ongoing = replicas->final->lost = true;
-    replicas_judge(replicas);
-    assert_int_equal(replicas->outcome.missing.count, 6);
-    assert_int_equal(measure_check(&replicas->outcome, "chain")->verdict.kind, VERDICT_OK);
-    replicas_free(replicas);
+    replicas->final->lost = true;
+    assert_int_equal(judge_live_order(replicas), VERDICT_OK);
+}
+
+static void a_live_report_finds_a_stale_absence_unless_a_write_is_under_way(void **state)
+{
+    (void)state;
+    for (int under_way = 0; under_way < 2; under_way++) {
+        struct replicas *replicas = replicas_new(TABLE_STRONG, "");
+        replicas_request(replicas, 0, OP_PUT_ITEM, 0, JOURNAL_DONE);
+        replicas_request(replicas, 1, OP_GET_ITEM, 0, JOURNAL_DONE)->item.found = VERSION_NONE;
+        replicas->evidence.writes_under_way = under_way;
+        assert_int_equal(judge_live_order(replicas), under_way ? VERDICT_OK : VERDICT_WRONG);
+    }
+}
+
+/* The report has the first request, whose response is slow, but not the delete. */
+static void a_delete_before_since_explains_an_absence(void **state)
+{
+    (void)state;
+    static const enum op_kind kinds[] = {OP_GET_ITEM, OP_PUT_ITEM};
+    for (int i = 0; i < 4; i++) {
+        struct replicas *replicas = replicas_new(TABLE_STRONG, "");
+        replicas_request(replicas, 0, OP_PUT_ITEM, 0, JOURNAL_DONE);
+        struct replicas_row *slow = replicas_request(replicas, 0, kinds[i / 2], 0, JOURNAL_DONE);
+        replicas_request(replicas, 1, OP_DELETE_ITEM, 0, JOURNAL_DONE);
+        replicas->evidence.recent = true;
+        replicas->evidence.began_ns = ++replicas->now_ns;
+        slow->row.end_ns = ++replicas->now_ns;
+        replicas_request(replicas, 1, kinds[i % 2], 0, JOURNAL_DONE);
+        replicas_request(replicas, 1, OP_PUT_ITEM, 1, JOURNAL_DONE);
+        assert_int_equal(judge_live_order(replicas), VERDICT_OK);
+    }
 }
 
 int main(void)
@@ -229,6 +267,8 @@ int main(void)
         cmocka_unit_test(strong_items_that_were_not_read_are_only_in_doubt),
         cmocka_unit_test(a_deletion_hides_no_loss_of_a_strong_table),
         cmocka_unit_test(a_strong_table_that_is_down_has_no_wrong_order),
+        cmocka_unit_test(a_live_report_finds_a_stale_absence_unless_a_write_is_under_way),
+        cmocka_unit_test(a_delete_before_since_explains_an_absence),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -24,7 +24,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, REGIONS, TIDEMARK, Client, Cluster, wait_until
+from lib.cluster import DEADLINE, REGIONS, Client, Cluster, wait_until
 from lib.inheritance import TEST_NAME
 
 PASS, WRONG, HARNESS, UNKNOWN = range(4)
@@ -97,7 +97,7 @@ class Drill(Cluster):
         self.ports = {site["name"]: int(site["address"].rpartition(":")[2]) for site in self.ask("GET", "regions")}
 
     def _chaos(self, *words):
-        return [TIDEMARK, "chaos", *words, *self.options]
+        return [self.program, "chaos", *words, *self.options]
 
     def spawn(self, words, stdout=subprocess.PIPE, **options):
         """A process that ends with the drill at the latest."""

@@ -7,6 +7,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/json_limit.h"
 #include "chaos/scenario/fields.h"
+#include "chaos/tables/sources/banner.h"
 #include "chaos/tables/sources/definition.h"
 #include "chaos/tables/sources/resources.h"
 #include "chaos/tables/sources/serverless.h"
@@ -290,6 +291,8 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
     }
     struct arena arena cleanup(arena_deinit);
     arena_init(&arena);
+    if (find_way_on(file) == NULL)
+        text = banner_skip(plans, &arena, file, text);
     struct reader reader = {.file = file, .arena = &arena, .error = error};
     json_t *told cleanup(json_release) = json_object();
     struct template_scope scope = {.plans = plans,

@@ -158,6 +158,17 @@ static void note_resource(struct template_scope *scope, const char *file,
     plans_note_at(scope->plans, file, resource->line, resource->key, note);
 }
 
+/* Whether a key or value below the node is a key of `ids`. A plugin edits the template, so it needs
+ * no Ref to name a resource. */
+static bool has_logical_id(const struct node *node, const json_t *ids)
+{
+    for (const struct node *at = node->first; at != NULL; at = at->next)
+        if (json_object_get(ids, at->key) != NULL || json_object_get(ids, at->text) != NULL ||
+            has_logical_id(at, ids))
+            return true;
+    return false;
+}
+
 /* Shares the steps of resources.c, so that the tables' limits stay theirs. */
 void unread_note_resources(const struct template_scope *of_tables, const char *file)
 {
@@ -173,13 +184,18 @@ void unread_note_resources(const struct template_scope *of_tables, const char *f
     for (const struct table_plan *plan = plans->first; plan && !template_exhausted(&scope);
          plan = plan->next)
         json_object_set(names, plan->name, json_true());
-    for (const struct node *at = resources->first; at != NULL; at = at->next)
-        if (template_is_table(at) && (name = scope_named_value(&scope, at, at->key)) != NULL)
+    json_t *ids cleanup(json_release) = json_object();
+    for (const struct node *at = resources->first; at != NULL; at = at->next) {
+        if (!template_is_table(at))
+            continue;
+        json_object_set(ids, at->key, json_true());
+        if ((name = scope_named_value(&scope, at, at->key)) != NULL)
             json_object_set(names, name->text, json_true());
+    }
     for (const struct node *at = resources->first; at != NULL; at = at->next)
         note_resource(&scope, file, at, names);
     for (const struct node *at = plugins != NULL ? plugins->first : NULL; at; at = at->next)
-        if (unread_names_table(&scope, at, names))
+        if (has_logical_id(at, ids) || unread_names_table(&scope, at, names))
             plans_note_at(plans, file, at->key_line, at->key,
                           "left out: it names a table, but Tidemark runs no plugin");
     if (template_exhausted(&scope))

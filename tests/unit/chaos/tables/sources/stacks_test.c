@@ -150,6 +150,35 @@ static void what_names_a_table_and_is_not_made_gets_a_note(void **state)
         {PLUGGED("custom: {n: dogs, seed: {sources: [{table: '${self:custom.n}'}]}}"), "",
          "notes:f:4: seed: left out: it names a table, but Tidemark runs no plugin\n<"},
         {PLUGGED("custom: {own: {table: dogs}, a: '${self:custom.own.table}'}"), "", SILENT},
+        {PLUGGED("custom: {scale: [{table: Dogs}]}"), "", "f:4: scale: left out: it names a table"},
+        {PLUGGED("custom: {keep: {resources: [Dogs]}}"), "", "f:4: keep: left out: it names a"},
+        {PLUGGED("scale: {Dogs: {read: 5}}"), "", "f:4: scale: left out: it names a table"},
+        {PLUGGED("custom: {scale: [{table: Cats, file: Dogs.json}]}"), "", SILENT},
+    };
+    assert_rows(rows, array_len(rows));
+}
+
+#define YARN "yarn run v1.22.22\n$ cdk synth\n"
+#define SKIPPED(line, where)                                                                       \
+    "f:" #line ": the text " where " the document: left out: it is neither JSON nor YAML\n"
+
+static void a_banner_around_a_document_is_skipped(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {YARN "Resources:\n  " TABLE "\n\nDone in 4.2s.\n", "",
+         "notes:" SKIPPED(1, "above") SKIPPED(6, "below") "<dogs"},
+        {"\r\n> shop@1.0.0 synth:prod\r\n> cdk synth\r\n\r\n{\r\n" KEY "\r\n}\r\n", "",
+         "notes:" SKIPPED(2, "above") "<dogs"},
+        {"[env@17] read .env -- tip: hide this\n\x1b[1mbuilt\n[{" KEY "}]", "", "<dogs"},
+        {YARN "warning package.json: No license\n---\n{" KEY "}", "", "<dogs"},
+        {YARN "Resources:\n  Dogs: {Type: AWS::DynamoDB::Tabel}", "", "f:4: Resources.Dogs.Type"},
+        {YARN "error Command failed.\n", "", "f:1: expected the output of"},
+        {"Parameters\n  A: {}\nResources: {" TABLE "}", "", "f:2: not YAML"},
+        {"Resources: {" TABLE "}\nOutpu", "", "not YAML"},
+        {"Transform:a\nResources: {" TABLE "}", "", "not YAML"},
+        {"my type: &a b\nResources: {" TABLE "}\nc: *a", "", SILENT},
+        {"[ # all\n{" KEY "}\n]", "", SILENT},
     };
     assert_rows(rows, array_len(rows));
 }
@@ -340,6 +369,7 @@ int main(void)
         cmocka_unit_test(a_template_is_read_for_each_region),
         cmocka_unit_test(a_stack_has_the_account_of_its_region),
         cmocka_unit_test(what_names_a_table_and_is_not_made_gets_a_note),
+        cmocka_unit_test(a_banner_around_a_document_is_skipped),
         cmocka_unit_test(the_same_holds_for_terraform),
         cmocka_unit_test(a_stream_event_makes_a_mapping),
         cmocka_unit_test(a_stray_key_gets_a_note),

@@ -69,6 +69,22 @@ static void take_map(void *arguments, char *text, struct argp_state *state)
     import->names[import->name_count++] = (struct import_name){text, equals + 1};
 }
 
+static void take_parameter(void *arguments, char *text, struct argp_state *state)
+{
+    struct import_options *import = &((struct arguments *)arguments)->import;
+    char *equals = strchr(text, '=');
+    if (equals == NULL || equals == text) {
+        argp_error(state, "--parameters: expected NAME=VALUE, came '%s'", text);
+    } else if (import->parameter_count == IMPORT_PARAMETERS_MAX ||
+               strlen(equals + 1) > IMPORT_VALUE_LEN_MAX) {
+        argp_error(state, "--parameters: at most %d, of %d bytes each", IMPORT_PARAMETERS_MAX,
+                   IMPORT_VALUE_LEN_MAX);
+    } else {
+        *equals = 0;
+        import->parameters[import->parameter_count++] = (struct import_parameter){text, equals + 1};
+    }
+}
+
 static void take_shard(void *arguments, char *text, struct argp_state *state)
 {
     ((struct arguments *)arguments)->shard = worker_take_place(text, state);
@@ -102,6 +118,8 @@ static const struct option_row options[] = {
     {"strong", NULL, "Use a strong table", MEMBER(import.strong)},
     {"map", "NAME=R", "The Region that the selector or target NAME stands for; may be repeated",
      .take = take_map, .abbreviations = {"m", "ma"}},
+    {"parameters", "NAME=VALUE", "A parameter of a CloudFormation file; may be repeated",
+     .take = take_parameter},
     {"stop-if", "CONDITION",
      "The condition that replaces the experiment's alarms, such as \"error_rate: '>0.5 for 30s'\"",
      MEMBER(import.stop_if)},
@@ -480,6 +498,8 @@ static int obey(const struct arguments *arguments)
     if (words->count - 1 < row->words_min || words->count - 1 > row->words_max ||
         (row->run == import && !option_is_among(words->at[1], bytes_literal(IMPORT_KINDS))))
         return misunderstood("chaos %s: too few words, or too many", name);
+    if (row->run != import && arguments->import.parameter_count > 0)
+        return misunderstood("chaos %s: --parameters is for import only", name);
     return row->run(arguments);
 }
 

@@ -32,6 +32,41 @@ static void drop_nulls(struct node *node)
     }
 }
 
+/* Refuses a parameter that the file does not know, as a misspelt one would leave the default. */
+static bool check_parameters(const struct import *import)
+{
+    const struct node *declared = node_find(import->documents[0], "Parameters");
+    const struct node *resources = node_find(import->documents[0], "Resources");
+    static const char *const pseudo[] = {
+        "AWS::AccountId", "AWS::Partition", "AWS::Region", "AWS::StackId",
+        "AWS::StackName", "AWS::URLSuffix", NULL};
+    struct buf *error = import->reader.error;
+    for (uint32_t i = 0; i < import->options->parameter_count; i++) {
+        const char *name = import->options->parameters[i].name;
+        if (resources == NULL)
+            return text_fail(error, "%s: --parameters needs a CloudFormation file\n",
+                             import->reader.file);
+        if (node_find(declared, name) || node_find(resources, name) || import_among(name, pseudo))
+            continue;
+        buf_printf(error, "%s: --parameters: the file has no parameter %.256s", import->reader.file,
+                   name);
+        for (const struct node *at = declared ? declared->first : NULL; at && at->key;
+             at = at->next)
+            if (field_nearest(name, &at->key, 1) != NULL)
+                return text_fail(error, ": did you mean %.256s?\n", at->key);
+        return text_fail(error, "\n");
+    }
+    return true;
+}
+
+const char *import_find_parameter(const struct import *import, const char *name)
+{
+    for (uint32_t i = import->options->parameter_count; i-- > 0;)
+        if (strcmp(import->options->parameters[i].name, name) == 0)
+            return import->options->parameters[i].value;
+    return NULL;
+}
+
 bool import_open(struct import *import, const char *file, struct bytes text, struct buf *error)
 {
     import->lines = arena_array(&import->arena, struct import_line, SCENARIO_FAULTS_MAX + 1);
@@ -44,7 +79,7 @@ bool import_open(struct import *import, const char *file, struct bytes text, str
         return false;
     for (uint32_t i = 0; i < import->document_count; i++)
         drop_nulls(import->documents[i]);
-    return true;
+    return check_parameters(import);
 }
 
 void import_close(struct import *import)
@@ -79,7 +114,10 @@ const char *import_region(const struct import *import, struct bytes word)
 
 const char *import_own_region(const struct import *import)
 {
-    return import->options->region != NULL ? import->options->region : region_at(import, 0);
+    const char *given = import->options->region != NULL
+                            ? import->options->region
+                            : import_find_parameter(import, "AWS::Region");
+    return given != NULL ? given : region_at(import, 0);
 }
 
 const char *import_text(struct import *import, const struct node *map, const char *key)
@@ -103,7 +141,10 @@ bool import_time(struct import *import, const struct node *map, const char *key,
         return true;
     reader_fail(&import->reader, node_find(map, key),
                 "'%.64s' is no time of at most 24 hours, such as PT1M or 30s%s", text,
-                strstr(text, "${") != NULL ? ": write the value in the place of the variable" : "");
+                strstr(text, "${") != NULL
+                    ? ": write the value in the place of the variable, or set a CloudFormation "
+                      "parameter with --parameters NAME=VALUE"
+                    : "");
     return false;
 }
 

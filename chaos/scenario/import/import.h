@@ -9,7 +9,15 @@
 
 #include "chaos/scenario/scenario.h"
 
-enum { IMPORT_NAMES_MAX = 64 };
+enum {
+    IMPORT_NAMES_MAX = 64,
+    IMPORT_PARAMETERS_MAX = 256, /* CloudFormation allows 200 */
+    IMPORT_VALUE_LEN_MAX = 4096, /* CloudFormation's limit for a parameter */
+};
+
+struct import_parameter { /* of a CloudFormation file */
+    const char *name, *value;
+};
 
 struct import_name {
     const char *selector; /* a pod's name, namespace or label value, a target's name */
@@ -24,6 +32,8 @@ struct import_options {
     const char *stop_if; /* stands for the template's alarms: "error_rate: '>0.5 for 30s'" */
     struct import_name names[IMPORT_NAMES_MAX];
     uint32_t name_count;
+    struct import_parameter parameters[IMPORT_PARAMETERS_MAX]; /* the last of a name wins */
+    uint32_t parameter_count;
 };
 
 /* Appends a scenario as YAML, which scenario_read takes, to *to. Each line of messages is

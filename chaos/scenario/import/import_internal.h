@@ -29,8 +29,9 @@ struct import {
     struct buf notes;
     struct import_line *lines; /* SCENARIO_FAULTS_MAX, and one that all further faults share */
     uint32_t fault_count, note_count;
-    uint64_t end_ns; /* of the last fault */
-    bool stops;      /* there was an alarm, and options->stop_if is for it */
+    uint32_t list_value_count; /* that CloudFormation's list parameters have expanded to */
+    uint64_t end_ns;           /* of the last fault */
+    bool stops;                /* there was an alarm, and options->stop_if is for it */
 };
 
 /* For an import that has its options, tool and name, and is otherwise zero. False: the text is no
@@ -67,6 +68,8 @@ void import_extend(struct import *import, uint64_t end_ns);
 void import_block_clients(struct import *import, uint64_t at_ns, uint64_t for_ns, const char *id,
                           const char *region);
 
+/* The value that --parameters gives this name. NULL: none. */
+const char *import_find_parameter(const struct import *import, const char *name);
 /* The FIS template among the resources of a CloudFormation file. NULL: the reason is told. */
 const struct node *cloudformation_template(struct import *import, const struct node *resources);
 

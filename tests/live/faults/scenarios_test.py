@@ -152,6 +152,16 @@ class Chaos(unittest.TestCase):
         errors = self.chaos("import", "fis", path, code=1)[1]
         self.assertIn("mesh.yaml:", errors)
 
+    def test_import_with_parameters(self):
+        self.write("Parameters: {Time: {}}\nResources: {A: {Type: 'AWS::FIS::ExperimentTemplate', Properties: {\n"
+                   "  Actions: {B: {ActionId: 'aws:dynamodb:global-table-pause-replication',\n"
+                   "                Parameters: {duration: !Ref Time}}}}}}", "stack.yaml")
+        words = "import", "fis", "stack.yaml", "--parameters=Time=PT1M"
+        self.assertIn("for: 3m, do: replication.pause", self.chaos(*words, "--parameters", "Time=PT3M")[0])
+        for pairs in ["Time"], ["Time=" + "1" * 4097], ["Time=1"] * 256:
+            self.assertIn("--parameters: ", self.chaos(*words, *(f"--parameters={p}" for p in pairs), code=2)[1])
+        self.assertIn("for import only", self.chaos("check", *words[2:], code=2)[1])
+
     # ---- What runs come to
 
     def test_region_loss_eventual(self):

@@ -12,12 +12,12 @@
 #include "chaos/scenario/import/import.h"
 
 /* scenario NULL: it is refused. told "": there is no message. */
-static void expect(const char *text, uint32_t faults, const char *scenario, const char *told)
+static void expect_with(const struct import_options *options, const char *text, uint32_t faults,
+                        const char *scenario, const char *told)
 {
-    static const struct import_options options = {.region = "eu-west-1"};
     struct buf to = {0}, messages = {0};
     bool good = (strstr(text, "apiVersion") ? scenario_import_chaos_mesh : scenario_import_fis)(
-        "x", bytes_text(text), &options, &to, &messages);
+        "x", bytes_text(text), options, &to, &messages);
     buf_append_u8(&to, 0);
     buf_append_u8(&messages, 0);
     const char *made = (const char *)to.at, *said = (const char *)messages.at;
@@ -28,6 +28,11 @@ static void expect(const char *text, uint32_t faults, const char *scenario, cons
         fail_msg("%s\ngave\n%s%s", text, said, made);
     buf_deinit(&to);
     buf_deinit(&messages);
+}
+
+static void expect(const char *text, uint32_t faults, const char *scenario, const char *told)
+{
+    expect_with(&(struct import_options){.region = "eu-west-1"}, text, faults, scenario, told);
 }
 
 #define PAUSE_ID "\"aws:dynamodb:global-table-pause-replication\""
@@ -132,6 +137,34 @@ static void cloudformation(void **state)
     expect("Resources: {A: {Type: !Ref B}}", 0, NULL, "this CloudFormation file has 0 resources");
 }
 
+#define GIVEN(name, value)                                                                         \
+    &(struct import_options)                                                                       \
+    {                                                                                              \
+        .parameters = {{name, value}}, .parameter_count = 1                                        \
+    }
+#define TARGETED(arns)                                                                             \
+    "Parameters: {Arns: {Type: CommaDelimitedList}}\n"                                             \
+    "Resources: {Table: {}, Drill: {Type: 'AWS::FIS::ExperimentTemplate', Properties: " AIMED(     \
+        PAUSE, "ResourceArns: " arns) "}}"
+#define TABLE_ARN "arn:aws:dynamodb:eu-west-1:1:table/"
+
+static void cloudformation_parameters(void **state)
+{
+    (void)state;
+    expect(STACK("!Ref Open"), 0, NULL, "--parameters NAME=VALUE");
+    expect_with(GIVEN("Open", "PT3M"), STACK("!Ref Open"), 1, "for: 3m, do", "other parameters");
+    expect_with(GIVEN("Minutes", "2"), STACK("!Sub 'PT${Minutes}M'"), 1, "for: 2m, do", "note");
+    expect_with(GIVEN("Minuts", "2"), STACK("PT1M"), 0, NULL, "did you mean Minutes?");
+    expect_with(GIVEN("Time", "2"), DESCRIBED("a"), 0, NULL, "needs a CloudFormation file");
+    expect_with(GIVEN("AWS::Region", "eu-west-1"), TARGETED("[]"), 1, "\"eu-west-1\"", "note");
+    expect_with(GIVEN("Table", "cats"), TARGETED("[!Sub '" TABLE_ARN "${Table}']"), 1,
+                "table: \"cats\"", "note");
+    expect_with(GIVEN("Arns", TABLE_ARN "cats, " TABLE_ARN "dogs"), TARGETED("!Ref Arns"), 2,
+                "\"eu-west-1\", table: \"dogs\"", "note");
+    expect_with(GIVEN("Arns", TEN(TEN(TEN("a,")))), TARGETED("[" TEN(TEN("!Ref Arns, ")) "]"), 0,
+                NULL, "more than 65536 values");
+}
+
 #define MESH(kind, spec) "{apiVersion: chaos-mesh.org/v1alpha1, kind: " kind ", spec: {" spec "}}"
 #define EAST "mode: all, selector: {namespaces: [us-east-1]}, "
 #define NETWORK(spec) MESH("NetworkChaos", EAST spec)
@@ -234,6 +267,7 @@ int main(void)
         cmocka_unit_test(the_same_fault_is_written_once),
         cmocka_unit_test(text_keeps_its_letters),
         cmocka_unit_test(cloudformation),
+        cmocka_unit_test(cloudformation_parameters),
         cmocka_unit_test(mesh_networks),
         cmocka_unit_test(mesh_selectors),
         cmocka_unit_test(mesh_kinds),

@@ -179,7 +179,7 @@ static struct replicas *judge_strong_item(const char *steps, bool reads_items)
             replicas_request(replicas, 0, *steps == 'p' ? OP_PUT_ITEM : OP_DELETE_ITEM, 0,
                              JOURNAL_DONE);
     replicas_observe(replicas);
-    replicas->evidence.ongoing = true;
+    evidence_mark_ongoing(&replicas->evidence);
     replicas->reads_items = reads_items;
     replicas_judge(replicas);
     return replicas;
@@ -204,7 +204,7 @@ static void a_deletion_hides_no_loss_of_a_strong_table(void **state)
 static enum verdict_kind judge_live_order(struct replicas *replicas)
 {
     replicas_observe(replicas);
-    replicas->evidence.ongoing = true;
+    evidence_mark_ongoing(&replicas->evidence);
     replicas_judge(replicas);
     enum verdict_kind kind = measure_check(&replicas->outcome, "chain")->verdict.kind;
     replicas_free(replicas);

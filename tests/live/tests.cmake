@@ -132,7 +132,7 @@ live_test(verdicts/units_clients 5 release RUN verdicts/units Clients)
 live_test(harness/readme 15 features RUN harness/manual Examples.test_readme Blocks Links Text Help)
 
 live_test(harness/idle 5 alone)
-live_test(harness/instructions 40 alone)
+live_test(harness/instructions 80 alone)
 live_test(replication/strong_latency 15 alone)
 
 # The last three repeat tests with three copies in each Region. The target `on_copies` repeats all that apply.

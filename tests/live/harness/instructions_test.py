@@ -3,7 +3,7 @@
 """Fails if a request takes a tenth more instructions than instructions.json records. --rewrite records them anew.
 
 Callgrind counts all threads of the front door and the Regions, without the kernel. One client sends one request at a
-time. Timers and polling only add instructions, so the cheapest of several rounds counts."""
+time. What the idle cluster takes in the same time is subtracted, so that a slower machine gives the same counts."""
 
 import json
 import platform
@@ -18,7 +18,8 @@ from pathlib import Path
 from lib.cluster import BUILD, DEADLINE, REGIONS, USA, Cluster, item, main
 
 RECORD = Path(__file__).with_name("instructions.json")
-ROUNDS, REQUESTS = 5, 200
+ITEMS, ROUNDS = 200, 3
+CALM_SECONDS = 6  # after a change of tables, the harness polls the Regions more often for a while
 RATIO_MAX = 1.1
 RATIO_MIN = 0.7  # below it, the record is too old to catch a slowdown
 TABLE = "orders"
@@ -62,38 +63,48 @@ class CountedCluster(Cluster):
         self.wrapper = ("valgrind", "--quiet", "--tool=callgrind", "--trace-children=yes",
                         f"--callgrind-out-file={self.data}/counts.%p")
 
-    def take_count(self, pids):
-        """The instructions of these processes since the last call."""
+    def take_count(self):
+        """The instructions of all processes since the last call."""
         dumps = [subprocess.Popen(["vgdb", f"--pid={pid}", "dump"], stdout=subprocess.DEVNULL,
-                                  stderr=subprocess.DEVNULL) for pid in pids]
-        assert [dump.wait(DEADLINE) for dump in dumps] == [0] * len(pids)
+                                  stderr=subprocess.DEVNULL) for pid in self.pids]
+        assert [dump.wait(DEADLINE) for dump in dumps] == [0] * len(dumps)
         total = 0
-        for pid in pids:
+        for pid in self.pids:
             dump, = Path(self.data).glob(f"counts.{pid}.*")
             total += int(re.search(r"^totals: (\d+)", dump.read_text(), re.M)[1])
             dump.unlink()
         return total
 
-    def count(self, send):
-        client, rounds = self.client(USA, through_door=True), []
-        pids = [self.process.pid, *map(self.pid, self.regions)]
-        self.take_count(pids)
-        for _ in range(ROUNDS):
-            for number in range(REQUESTS):
-                send(client, number)
-            rounds.append(self.take_count(pids) // REQUESTS)
-        print(f"{send.__name__}: {rounds}")
-        return min(rounds[1:])  # the first round creates the items
+    def count(self, work):
+        """The instructions and the seconds that pass while `work` runs."""
+        self.take_count()
+        began = time.monotonic()
+        work()
+        return self.take_count(), time.monotonic() - began
+
+    def costs(self, requests, senders):
+        """The instructions for one request of each sender, in the cheapest of its rounds."""
+        client = self.client(USA, through_door=True)
+        self.pids = [self.process.pid, *map(self.pid, self.regions)]
+        for number in range(ITEMS):
+            put(client, number)
+        time.sleep(CALM_SECONDS)
+        rounds = {name: [self.count(lambda: [send(client, number % ITEMS) for number in range(requests)])
+                         for _ in range(ROUNDS)] for name, send in senders.items()}
+        idle, idle_seconds = self.count(lambda: time.sleep(CALM_SECONDS))
+        return {name: round(min(count - idle * seconds / idle_seconds for count, seconds in counts) / requests)
+                for name, counts in rounds.items()}
 
 
 def measure():
     with CountedCluster([USA]) as cluster:
         cluster.client(USA).create(TABLE, sort=True)
-        counts = {"PutItem": cluster.count(put), "GetItem": cluster.count(get), "Query": cluster.count(query)}
+        counts = cluster.costs(3 * ITEMS, {"Query": query, "GetItem": get, "PutItem": put})
     with CountedCluster(REGIONS) as cluster:
         cluster.make_global(TABLE, sort=True)
-        counts["replicated write"] = cluster.count(put_alone)
-        assert len(cluster.wait_converged(TABLE)) == REQUESTS
+        counts |= cluster.costs(ITEMS, {"replicated write": put_alone})
+        assert len(cluster.wait_converged(TABLE)) == ITEMS
+    print(counts)
     return counts
 
 

@@ -156,7 +156,7 @@ bool output_open(struct output *output, const char *home, const char *directory,
     if (!output_guard_check(directory, error) || !make_directories(home, error) ||
         !take_lock(output, error) || !clear_leftovers(output, home, error) ||
         !make_directories(directory, error) || !output_guard_mark(directory, error) ||
-        !output_guard_check_space(directory, output_guard_space(directory), error))
+        !output_guard_check_space(directory, file_free_bytes(directory), error))
         return false;
     if (access(output->data, F_OK) == 0)
         return text_fail(error,

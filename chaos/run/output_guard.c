@@ -9,7 +9,6 @@
 #include <jansson.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <unistd.h>
 
 #include "chaos/base/os/paths.h"
@@ -55,14 +54,6 @@ bool output_guard_mark(const char *directory, struct buf *error)
     char *path cleanup(text_release) = text_new("%s/" MARK, directory);
     return file_write(path, bytes_literal("Tidemark writes the reports of a run here.\n")) ||
            text_fail(error, "directory %s can't be written: %s", directory, strerror(errno));
-}
-
-uint64_t output_guard_space(const char *directory)
-{
-    struct statvfs status;
-    if (statvfs(directory, &status) != 0)
-        return UINT64_MAX;
-    return (uint64_t)status.f_bavail * status.f_frsize;
 }
 
 bool output_guard_check_space(const char *directory, uint64_t space, struct buf *error)

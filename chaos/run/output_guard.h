@@ -20,8 +20,6 @@
 bool output_guard_check(const char *directory, struct buf *error);
 /* Puts the mark into a directory that exists. */
 bool output_guard_mark(const char *directory, struct buf *error);
-/* Of the file system that the directory is on, for us; UINT64_MAX: unknown. */
-uint64_t output_guard_space(const char *directory);
 bool output_guard_check_space(const char *directory, uint64_t space, struct buf *error);
 
 #endif

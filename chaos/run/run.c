@@ -16,6 +16,7 @@
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/process.h"
 #include "chaos/base/os/terminal.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/render/render_notes.h"
 #include "chaos/run/output_guard.h"
@@ -244,7 +245,7 @@ static void open_parts(struct run *run)
 /* Regions then fail at what they would not fail at, so what was seen proves nothing. */
 static void check_space(struct run *run)
 {
-    uint64_t space = output_guard_space(run->output.directory);
+    uint64_t space = file_free_bytes(run->output.directory);
     if (space >= OUTPUT_BYTES_FULL)
         return;
     run->spoilt = true;
@@ -339,7 +340,7 @@ static void conclude(struct run *run)
 {
     struct buf error cleanup(buf_deinit) = {0};
     progress_stage(run, "judging");
-    run->spoilt |= output_guard_space(run->output.directory) < OUTPUT_BYTES_FULL;
+    run->spoilt |= file_free_bytes(run->output.directory) < OUTPUT_BYTES_FULL;
     if (run->journal != NULL)
         report_journal_save(&run->evidence, run->journal, run->output.directory, &error);
     if (!run->options->keep_data)

@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/text/file.h"
 #include "chaos/run/output.h"
 #include "chaos/run/output_guard.h"
 #include "conflict/base/alloc.h"
@@ -104,8 +105,8 @@ static void test_room(void **state)
     assert_true(output_guard_check_space(home, UINT64_MAX, &error));
     assert_false(output_guard_check_space(home, OUTPUT_BYTES_MIN - 1, &error));
     assert_true(bytes_starts_with(buf_view(&error), bytes_literal("only 63 MiB are free under ")));
-    assert_true(output_guard_space(home) > 0);
-    assert_true(output_guard_space(at("none")) == UINT64_MAX);
+    assert_true(file_free_bytes(home) > 0);
+    assert_true(file_free_bytes(at("none")) == UINT64_MAX);
     buf_deinit(&error);
 }
 

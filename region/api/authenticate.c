@@ -135,8 +135,7 @@ bool authenticate(struct op *op, const struct api_request *request, const struct
     const struct access_key *key =
         users_find_key(client->users, sigv4_unescape(op->arena, signature->key));
     if (!key || !secrets_equal(key->token, token))
-        return op_fail(op, API_UNRECOGNIZED_CLIENT,
-                       "The security token included in the request is invalid.");
+        return op_fail(op, API_UNRECOGNIZED_CLIENT, API_INVALID_TOKEN);
     if (!signature_matches(key, signature, date, &client->proof))
         return op_fail(op, API_INVALID_SIGNATURE,
                        "The request signature we calculated does not match the signature you "

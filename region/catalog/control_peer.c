@@ -54,7 +54,8 @@ static void write_merged(struct region *region, struct change_op *change,
     struct member *own = group_member(&change->next, region->config.region);
     /* Only a store that has lost its newest batches hears of its own split from a peer. */
     if (own && own->kept && change->table->d.table.status != TABLE_CREATING)
-        split_detach(region, change, own->denial.since_ms > 0 || (own->denial.key & KEY_FAILS));
+        split_detach(region, change,
+                     own->denial.since_ms > 0 || (own->denial.key & KEY_FAILS) || region->disabled);
     else if (own && leave_is_due(change->table, own))
         leave_drop(region, change);
     change_write(region, change);

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* See denial.h. AWS has not published the texts of these refusals, so those here are Tidemark's. */
+/* See denial.h. AWS has not published the texts of these refusals, so those here are Tidemark's,
+ * except that for a disabled Region. */
 
 #include "region/catalog/denial.h"
 
@@ -101,7 +102,8 @@ static struct key_loss own_key(const struct region *region, const struct table_s
     return table->witness ? (struct key_loss){0} : key_loss_of(region, &table->d);
 }
 
-/* Returns whether the key halts replication. A deleted strong replica must let its log end. */
+/* Returns whether the key or a disabled Region halts replication. A deleted strong replica must let
+ * its log end. */
 static bool settle_keys(struct region *region, struct table_state *table)
 {
     struct description *d = &table->d;
@@ -116,8 +118,26 @@ static bool settle_keys(struct region *region, struct table_state *table)
         if (member->region != region->config.region && member->state != MEMBER_REMOVED)
             show_key(&d->table, member->region, member->denial.key);
     }
-    return (loss.effects & KEY_FAILS) &&
+    return ((loss.effects & KEY_FAILS) || region->disabled) &&
            (d->table.status != TABLE_DELETING || d->table.mode != TABLE_STRONG);
+}
+
+uint64_t denial_disabled_ms(const struct region *region, uint16_t id)
+{
+    const struct resource *fault =
+        resource_find(&region->resources, RESOURCE_REGION, bytes_text(region_id_name(id)));
+    return fault ? fault->lost_ms : 0;
+}
+
+/* Marks the replicas in disabled Regions. They are as unreadable as those without a key. */
+static void settle_disabled(const struct region *region, struct table *table)
+{
+    table->keyless_regions |= region->disabled ? bit_of(region->config.region) : 0;
+    for (uint32_t i = 0; i < table->replica_count; i++) {
+        struct table_replica *replica = &table->replicas[i];
+        replica->disabled_ms = denial_disabled_ms(region, replica->region);
+        table->keyless_regions |= replica->disabled_ms > 0 ? bit_of(replica->region) : 0;
+    }
 }
 
 /* Returns the members that a fault of this kind names, as bits by id. */
@@ -161,6 +181,7 @@ void denial_settle(struct region *region, struct table_state *table)
     d->table.paused_regions = table->witness ? 0 : members_under(region, d, RESOURCE_PAUSE);
     bool paused = d->table.paused_regions & bit_of(region->config.region);
     bool halted = settle_keys(region, table) || denied || paused;
+    settle_disabled(region, &d->table);
     if (halted == table->halted)
         return;
     table->halted = halted;
@@ -198,11 +219,10 @@ static void write_denial(struct region *region, struct table_state *table, uint6
 /* As a replica that is disassociated, but without the exchange of pending writes. */
 static void leave_group(struct region *region, struct table_state *table)
 {
-    trace_emit(
-        &region->config.trace, TRACE_WARN,
-        "a denial or the loss of a key is 20 hours old: the replica becomes a table of its own "
-        "table=%s",
-        table->d.table.name);
+    trace_emit(&region->config.trace, TRACE_WARN,
+               "replication has been stopped for 20 hours: the replica becomes a table of its own "
+               "table=%s",
+               table->d.table.name);
     struct change_op *change = change_new(table);
     if (table->denied && group_is_creating(region, &table->d)) {
         group_drop(region, change); /* it has only a part of the items, and has taken no write */
@@ -221,7 +241,8 @@ bool denial_advance(struct region *region, struct table_state *table, const stru
     bool timed = d->table.mode != TABLE_REGIONAL && policies_read_clock(d->policies);
     if (timed)
         denial_settle(region, table);
-    if (timed || table->denied)
+    bool disabled = region->disabled && d->table.mode == TABLE_EVENTUAL;
+    if (timed || table->denied || disabled)
         retry_at(region, region->mono_ns + DENIAL_LOOK_NS);
     struct key_loss loss = own_key(region, table);
     bool lapsed = denial_has_lapsed(d, own), strong = d->table.mode == TABLE_STRONG;
@@ -236,7 +257,8 @@ bool denial_advance(struct region *region, struct table_state *table, const stru
         write_denial(region, table, table->denied ? since_ms : 0, lapsed ? d->strong.epoch : 0);
         return true;
     }
-    bool over = key_over || (table->denied && region->wall_ms >= since_ms + wait_ms);
+    bool over = key_over || (table->denied && region->wall_ms >= since_ms + wait_ms) ||
+                (disabled && region->wall_ms >= denial_disabled_ms(region, own->region) + wait_ms);
     if (!over || lapsed || own->state == MEMBER_DELETING)
         return false;
     if (strong)
@@ -258,6 +280,15 @@ static bool refuse(struct op *op, const struct table *table, uint16_t region)
                        ? "does not allow " PRINCIPAL_REPLICATION_SERVICE " both " CROSS_ACCOUNT_READ
                          " and " CROSS_ACCOUNT_WRITE " for all members"
                        : "has denied access to the role AWSServiceRoleForDynamoDBReplication");
+}
+
+bool denial_admits_region(const struct region *region, struct op *op, uint16_t id)
+{
+    return denial_disabled_ms(region, id) == 0 ||
+           op_fail(op, API_VALIDATION,
+                   "Failed to access the region: ‘%s’. User is missing the permissions since "
+                   "the region is disabled.",
+                   region_id_name(id));
 }
 
 bool denial_admits_items(const struct region *region, struct op *op)

@@ -15,7 +15,9 @@
  *
  * Across accounts, a policy denies by lacking an Allow (cross_account.h).
  * A KMS key that fails (key_loss.h) halts replication in the same way, and has the same waits.
- * The fault replication.pause halts it too, but is not stored and never becomes permanent. */
+ * The fault replication.pause halts it too, but is not stored and never becomes permanent.
+ * The fault region.disable halts all replicas and witnesses of a Region. It is not stored either,
+ * as the harness tells every Region, and only eventual replicas have a long wait. */
 
 #include "region/catalog/catalog.h"
 
@@ -32,6 +34,10 @@
 bool denial_holds(const struct region *region, const struct table *table, uint64_t *ret_changed_ms);
 /* Whether the long wait of a strong table's member is over. */
 bool denial_has_lapsed(const struct description *d, const struct member *member);
+/* Returns since when the Region `id` is disabled, by that Region's clock. 0: it is not. */
+uint64_t denial_disabled_ms(const struct region *region, uint16_t id);
+/* For a change that needs the Region `id`. False: it is disabled, and the change is refused. */
+bool denial_admits_region(const struct region *region, struct op *op, uint16_t id);
 /* Evaluates the policies, the key and any pause, and holds or releases the table's replication. */
 void denial_settle(struct region *region, struct table_state *table);
 /* Takes the next step. True: a change has begun. */

@@ -83,8 +83,10 @@ void key_loss_take_resources(struct region *region, struct bytes list)
     check(list.len % sizeof(struct resource) == 0);
     buf_reset(&region->resources);
     buf_append_bytes(&region->resources, list);
-    for (uint32_t i = 0; region->ready && i < region->named_count; i++)
-        denial_settle(region, region->tables[i]);
+    region->disabled = denial_disabled_ms(region, region->config.region) > 0;
+    for (uint32_t i = 0; region->ready && i < region->table_count; i++)
+        if (i < region->named_count || region->tables[i]->witness)
+            denial_settle(region, region->tables[i]);
     group_advance_all(region);
 }
 
@@ -216,8 +218,12 @@ bool key_loss_admits_control(const struct region *region, struct op *op)
     if (needs_key && !admits_table(region, op, table))
         return false;
     uint64_t keyless = op->kind == OP_UPDATE_TABLE ? rekeyed & table->d.table.keyless_regions : 0;
-    return keyless == 0 || op_fail(op, API_VALIDATION,
-                                   KEY_LOSS_MESSAGE_START
-                                   "of the replica in %s is inaccessible, so it cannot be changed.",
-                                   region_id_name((uint16_t)__builtin_ctzll(keyless)));
+    if (keyless == 0)
+        return true;
+    uint16_t first = (uint16_t)__builtin_ctzll(keyless);
+    return denial_admits_region(region, op, first) &&
+           op_fail(op, API_VALIDATION,
+                   KEY_LOSS_MESSAGE_START
+                   "of the replica in %s is inaccessible, so it cannot be changed.",
+                   region_id_name(first));
 }

@@ -179,7 +179,8 @@ static void show_member(struct table *shown, const struct strong_setup *strong,
         shown->witness_status = status;
         return;
     }
-    shown->replicas[shown->replica_count++] = (struct table_replica){member->region, status};
+    shown->replicas[shown->replica_count++] =
+        (struct table_replica){member->region, .status = status};
 }
 
 static enum table_mode mode_of(const struct region *region, const struct description *d)

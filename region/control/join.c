@@ -5,6 +5,7 @@
 
 #include "conflict/home.h"
 #include "region/catalog/cross_account.h"
+#include "region/catalog/denial.h"
 #include "region/catalog/key_loss.h"
 #include "region/catalog/membership.h"
 #include "region/control/control.h"
@@ -48,8 +49,11 @@ static bool admits_creates(const struct region *region, struct op *op,
 {
     for (uint32_t i = 0; i < count; i++) {
         uint16_t id = region_id_find(updates[i].region);
-        if (updates[i].kind == REPLICA_UPDATE_CREATE && id != REGION_ID_NONE &&
-            account_of(region, id) != region_scope(region).account)
+        if (updates[i].kind != REPLICA_UPDATE_CREATE || id == REGION_ID_NONE)
+            continue;
+        if (!denial_admits_region(region, op, id))
+            return false;
+        if (account_of(region, id) != region_scope(region).account)
             return op_fail(op, API_VALIDATION,
                            "Region %s belongs to the account %s, so UpdateTable cannot add a "
                            "replica or a witness there. "
@@ -134,7 +138,8 @@ static bool admits(struct region *region, struct op *op, struct table_state *tab
         return false;
     if (!ask->of_source)
         return true;
-    if (!check_source(region, op, &table->d, joiner))
+    if (!denial_admits_region(region, op, region->config.region) ||
+        !check_source(region, op, &table->d, joiner))
         return false;
     /* A member that is denied is asked next, and names the permission that it lacks. */
     if (ask->checked == 0 && table->d.table.denied_regions != 0)

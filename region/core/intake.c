@@ -111,6 +111,8 @@ void region_plan_request(struct region *region, struct op *op, uint64_t token)
 void region_take_request(struct region *region, const struct region_input *in)
 {
     struct op *op = in->op;
+    if (region->disabled && op->result.error == API_OK)
+        op_fail(op, API_UNRECOGNIZED_CLIENT, API_INVALID_TOKEN);
     if (op->result.error != API_OK || op->answered || refuse_early(region, op) ||
         !is_authorized(region, op)) {
         region_reply_now(region, op, in->token);

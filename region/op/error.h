@@ -13,6 +13,8 @@
 #define API_PREFIX_CORAL "com.amazon.coral.service#"
 #define API_PREFIX_VALIDATE "com.amazon.coral.validate#"
 
+#define API_INVALID_TOKEN "The security token included in the request is invalid."
+
 /* ERROR(enumerator, status, name, prefix, retryable) */
 #define API_ERROR_MAP(ERROR)                                                                       \
     ERROR(VALIDATION, 400, "ValidationException", API_PREFIX_VALIDATE, false)                      \

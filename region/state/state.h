@@ -315,6 +315,7 @@ struct region {
     bool started, store_is_read, ready;
     bool has_denied_strong; /* a strong table has been denied since the start; catalog/denial.h */
     bool checks_keys;       /* a key has been lost since the start; catalog/key_loss.h */
+    bool disabled;          /* `resources` lists this Region; catalog/denial.h */
     struct buf resources;   /* table/resource.h */
     bool store_is_new;      /* it was empty at the start */
     uint64_t untold_ns; /* the store was new: until then other Regions may still say what it had */

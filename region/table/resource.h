@@ -3,23 +3,24 @@
 #define TABLE_RESOURCE_H
 
 /* What a Region is told about the resources of other services: KMS keys that are or were unusable,
- * aliases, Kinesis streams, and pauses of replication. The Region stores none of this. The harness
- * sends the whole list with each change, and gives it to each new process. admin_services.c reads
- * its JSON. */
+ * aliases, Kinesis streams, pauses of replication, and disabled Regions. The Region stores none of
+ * this. The harness sends the whole list with each change, and gives it to each new process.
+ * admin_services.c reads its JSON. */
 
 #include "region/table/table.h"
 
 #define RESOURCES_VARIABLE "TIDEMARK_REGION_RESOURCES"
 /* Linux allows a variable 128 KiB. */
-enum { RESOURCES_MAX = 1000, RESOURCES_BYTES_MAX = 127 * 1024 };
+enum { RESOURCES_MAX = 1024, RESOURCES_BYTES_MAX = 127 * 1024 };
 
 enum resource_kind {
     RESOURCE_KEY,
     RESOURCE_ALIAS, /* its name is the key that kms_key_read derives from the alias */
     RESOURCE_TABLE, /* a fault treats it as if its key were disabled */
     RESOURCE_STREAM,
-    RESOURCE_PAUSE, /* a fault pauses this table's replication in `regions` */
-    RESOURCE_HOLD,  /* a fault holds all links of `regions` */
+    RESOURCE_PAUSE,  /* a fault pauses this table's replication in `regions` */
+    RESOURCE_HOLD,   /* a fault holds all links of `regions` */
+    RESOURCE_REGION, /* a fault has disabled the Region of this name at `lost_ms` */
     RESOURCE_KIND_COUNT
 };
 enum key_state { KEY_ENABLED, KEY_DISABLED, KEY_PENDING_DELETION, KEY_STATE_COUNT };

@@ -48,6 +48,7 @@ struct index_shown {
 struct table_replica {
     uint16_t region; /* region_id.h */
     enum replica_status status;
+    uint64_t disabled_ms; /* since when its Region is disabled; 0: it is not */
 };
 
 struct table {
@@ -92,8 +93,8 @@ struct table {
     enum replica_status witness_status;
     uint64_t denied_regions; /* a bit for the id of each member whose replication is denied */
     uint64_t paused_regions; /* likewise, where a fault pauses this table's replication */
-    /* Likewise, for members whose KMS key fails, and for those that show it (catalog/key_loss.h).
-     */
+    /* Likewise, for members whose KMS key fails or whose Region is disabled, and for those that
+     * show a lost key (catalog/key_loss.h). */
     uint64_t keyless_regions, inaccessible_regions;
     uint64_t inaccessible_ms; /* since when this Region shows it */
     bool key_lapsed;          /* this replica stays stopped even if its key returns */

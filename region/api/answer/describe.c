@@ -190,7 +190,13 @@ static void write_replicas(struct buf *to, const struct table *table,
         const struct table_replica *replica = &table->replicas[i];
         buf_printf(to, "%s{\"RegionName\":\"%s\",\"ReplicaStatus\":\"%s\"", i > 0 ? "," : "",
                    region_id_name(replica->region),
-                   unless_denied(replica_status_name(replica->status), table, replica->region));
+                   replica->disabled_ms > 0 ? "REGION_DISABLED"
+                                            : unless_denied(replica_status_name(replica->status),
+                                                            table, replica->region));
+        if (replica->disabled_ms > 0) {
+            buf_append_text(to, ",\"ReplicaInaccessibleDateTime\":");
+            describe_seconds(to, replica->disabled_ms);
+        }
         const char *key = table_key_find(table, replica->region);
         if (key)
             write_key_arn(to, ",\"KMSMasterKeyId\":", replica->region, key);

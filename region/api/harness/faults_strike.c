@@ -340,7 +340,7 @@ const char *faults_error_text(enum api_error error)
     case API_LIMIT_EXCEEDED:
         return "Too many operations for a given subscriber.";
     case API_UNRECOGNIZED_CLIENT:
-        return "The security token included in the request is invalid.";
+        return API_INVALID_TOKEN;
     case API_EXPIRED_ITERATOR:
         return "The provided iterator exceeds the maximum age allowed.";
     case API_TRIMMED_DATA:

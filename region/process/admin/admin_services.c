@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "conflict/region_id.h"
 #include "region/api/answer/respond.h"
 #include "region/api/json/json.h"
 #include "region/core/records.h"
@@ -70,7 +71,7 @@ void admin_put_resources(struct admin *admin, struct exchange *exchange)
         return;
     if (!admin_read_resources(exchange_request(exchange)->body, &list)) {
         admin_respond_error(exchange, 400,
-                            "expected up to 1000 lists of kind, name, target, state and two times");
+                            "expected up to 1024 lists of kind, name, target, state and two times");
         return;
     }
     driver_push(admin->driver,
@@ -86,7 +87,9 @@ void admin_put_resources(struct admin *admin, struct exchange *exchange)
     }
     buf_append_text(&answer, "},\"paused\":{");
     write_paused(core, &list, &answer);
-    buf_append_text(&answer, "}}\n");
+    struct bytes name = bytes_text(region_id_name(core->config.region));
+    buf_printf(&answer, "},\"disabled\":%s}\n",
+               admin_boolean(core->disabled || resource_find(&list, RESOURCE_REGION, name)));
     admin_respond(exchange, 200, "application/json", &answer);
 }
 

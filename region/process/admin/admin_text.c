@@ -185,7 +185,7 @@ static void write_table(const struct admin *admin, const struct table *table, st
     if (table_key_find(table, table->region))
         buf_printf(to, ",\"kms_key\":\"%s\"", table_key_find(table, table->region));
     if (table->keyless_regions >> admin->config->core.region & 1)
-        buf_append_text(to, ",\"keyless\":true");
+        buf_append_text(to, core->disabled ? ",\"disabled\":true" : ",\"keyless\":true");
     if (table->key_lapsed)
         buf_append_text(to, ",\"key_lapsed\":true");
     if (table_is_archived(table))

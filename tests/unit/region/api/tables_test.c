@@ -231,7 +231,7 @@ static void keys_are_described(void **state)
     struct language *language = *state;
     struct table *table = language_find(language, bytes_literal("hash"));
     table->mode = TABLE_EVENTUAL;
-    table->replicas[0] = (struct table_replica){9, REPLICA_ACTIVE};
+    table->replicas[0] = (struct table_replica){9, .status = REPLICA_ACTIVE};
     table->replica_count = 1;
     table->sse_enabled = true;
     const char *answer = language_call(language, "DescribeTable", "{\"TableName\":\"hash\"}");
@@ -299,8 +299,8 @@ static void global_tables_are_described(void **state)
     table->mode = TABLE_EVENTUAL;
     table->stream = STREAM_BOTH;
     table->stream_wall_ms = 1709210096789; /* a leap day: 29 February 2024, 12:34:56.789 */
-    table->replicas[0] = (struct table_replica){9, REPLICA_CREATING};
-    table->replicas[1] = (struct table_replica){17, REPLICA_ACTIVE};
+    table->replicas[0] = (struct table_replica){9, .status = REPLICA_CREATING};
+    table->replicas[1] = (struct table_replica){17, .status = REPLICA_ACTIVE};
     table->replica_count = 2;
     const char *answer = language_call(language, "DescribeTable", "{\"TableName\":\"hash\"}");
     assert_non_null(strstr(answer, "\"GlobalTableVersion\":\"2019.11.21\",\"Replicas\":[{"

@@ -2004,7 +2004,7 @@ components:
               perhaps_twice: {type: integer, description: By so many `twice` rises if broken-off calls did their work.}
               perhaps_lost:
                 type: integer
-                description: Likewise for `lost`, plus the changes that only keyless or forced-out replicas have.
+                description: Likewise for `lost`, plus the changes that only keyless, disabled or forced-out replicas have.
               perhaps_handled: {type: integer, description: So many of `never` and `waiting` were in such calls.}
               failed_calls: {type: integer, description: The calls that reached the function and did not succeed.}
         discarded:
@@ -2154,6 +2154,10 @@ components:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
           description: The replicas whose KMS key is unusable, or was so for 7 days, while there are any.
+        disabled:
+          type: array
+          items: {$ref: "#/components/schemas/Replica"}
+          description: The replicas in Regions that `region.disable` holds, while there are any.
         split_off:
           type: array
           items: {$ref: "#/components/schemas/Replica"}
@@ -2199,6 +2203,9 @@ components:
         keyless_peer:
           type: boolean
           description: True if `gone` is not exact, and another replica lacks its KMS key. That replica counts as no copy.
+        disabled_peer:
+          type: boolean
+          description: Likewise, if another replica's Region is disabled.
         estimate:
           type: boolean
           const: true
@@ -2358,7 +2365,7 @@ components:
         - `lost_with_disk`: the last copy was lost with the data of a Region. That includes a Region that was forgotten,
           or came back with an older store.
         - `replica_removed`: the last copy was in a replica that was removed.
-        - `region_down`: only Regions that are dead, paused, being filled or removed, or without their KMS key have the write. It leaves the
+        - `region_down`: only Regions that are dead, paused, disabled, being filled or removed, or without their KMS key have the write. It leaves the
           list when one of them serves again.
         - `overwritten`: a write that had not seen it won, or a late request replaced it. It is listed even before the
           Regions have heard of each other's write.
@@ -2421,7 +2428,7 @@ components:
               region: {type: string, description: The Region's name.}
               state:
                 type: string
-                enum: [dead, paused, filling, removing, keyless, serving]
+                enum: [dead, paused, filling, removing, keyless, disabled, serving]
                 description: The state of the Region, or of its replica.
         held_by_some:
           type: boolean

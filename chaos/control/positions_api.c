@@ -22,7 +22,7 @@ static json_t *region_json(const struct region_process *region)
                      region_is_forgotten(region) ? json_true() : NULL);
 }
 
-enum replica_trait { DENIED, PAUSED, KEYLESS, SPLIT_OFF };
+enum replica_trait { DENIED, PAUSED, KEYLESS, DISABLED, SPLIT_OFF };
 
 /* [{table, region}]; NULL: there is none. */
 static json_t *replicas_json(const struct positions *sample, enum replica_trait trait)
@@ -34,10 +34,11 @@ static json_t *replicas_json(const struct positions *sample, enum replica_trait 
                          positions_has_relative(sample, table, POSITIONS_ALL);
         for (uint16_t id = 1; id <= REGION_ID_MAX; id++) {
             const struct positions_copy *copy = table->copies[id];
-            if (copy == NULL || !(trait == DENIED    ? copy->denied
-                                  : trait == PAUSED  ? copy->paused
-                                  : trait == KEYLESS ? copy->keyless
-                                                     : split_off))
+            if (copy == NULL || !(trait == DENIED     ? copy->denied
+                                  : trait == PAUSED   ? copy->paused
+                                  : trait == KEYLESS  ? copy->keyless
+                                  : trait == DISABLED ? copy->disabled
+                                                      : split_off))
                 continue;
             list = list != NULL ? list : json_array();
             json_array_append_new(
@@ -75,12 +76,13 @@ static json_t *tell_converged(const struct inquiry *inquiry, const struct positi
                   add_absent(cluster, result->now, silent);
     bool known = gap->lack_count > 0 || (gap->closed && gap->table_count > 0 && !absent);
     return json_pack(
-        "{s:o, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*}", "converged",
+        "{s:o, s:I, s:I, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*}", "converged",
         known ? json_boolean(gap->closed) : json_null(), "tables", (json_int_t)gap->table_count,
         "waited_ms", (json_int_t)result->waited_ms, "lacking", positions_lacks_json(gap), "silent",
         silent, "denied", replicas_json(result->now, DENIED), "paused",
         replicas_json(result->now, PAUSED), "keyless", replicas_json(result->now, KEYLESS),
-        "split_off", replicas_json(result->now, SPLIT_OFF));
+        "disabled", replicas_json(result->now, DISABLED), "split_off",
+        replicas_json(result->now, SPLIT_OFF));
 }
 
 static json_t *tell_rpo(const struct inquiry *inquiry, const struct positions_result *result)

@@ -288,9 +288,9 @@ void inject_arm_disks(struct inject *inject);
 
 /* verbs.c chooses among the verbs, which follow by file. */
 const struct verb *verb_of(const struct scenario_fault *spec);
-extern const struct verb verb_stack, verb_route_on; /* verbs_service.c */
-extern const struct verb verb_key, verb_duplicate;  /* verbs_aws.c */
-extern const struct verb verb_pause_table;          /* verbs_pause.c */
+extern const struct verb verb_stack, verb_route_on;              /* verbs_service.c */
+extern const struct verb verb_key, verb_duplicate, verb_disable; /* verbs_aws.c */
+extern const struct verb verb_pause_table;                       /* verbs_pause.c */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
     verb_pause_replication, verb_store_cut; /* verbs_link.c */
 extern const struct verb verb_rule, verb_clock, verb_setting, verb_zones, verb_zone_wipe,

@@ -23,12 +23,6 @@ static bool stops_writes(const struct scenario_fault *spec)
     case VERB_API_ERROR:
     case VERB_API_THROTTLE:
         return stops_api(spec);
-    case VERB_DISK_FULL:
-    case VERB_DISK_TORN_WRITE:
-    case VERB_STORE_CUT:
-    case VERB_STORE_KILL_PRIMARY:
-    case VERB_STORE_HANG:
-        return true;
     case VERB_STORE_SLOW:
         return spec->delay_ns >= STALLED_DISK_NS;
     case VERB_DISK_SLOW:
@@ -37,7 +31,7 @@ static bool stops_writes(const struct scenario_fault *spec)
     case VERB_DISK_IO_ERROR:
         return outages_stops_writes(spec->share, NULL);
     default:
-        return false;
+        return scenario_verb_has(spec->verb, VERB_STOPS_WRITES);
     }
 }
 

@@ -58,6 +58,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_ROUTE_ON] = &verb_route_on,
     [VERB_KMS_DISABLE] = &verb_key,
     [VERB_KINESIS_DUPLICATE] = &verb_duplicate,
+    [VERB_REGION_DISABLE] = &verb_disable,
     [VERB_UNDO] = &verb_undo,
     [VERB_HEAL_ALL] = &verb_heal,
 };

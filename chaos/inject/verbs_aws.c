@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs that strike a table through the services around it: kms.disable and kinesis.duplicate.
- * A table of a Region has at most one fault of each verb. */
+/* The verbs that strike a table through the services around it: kms.disable, kinesis.duplicate and
+ * region.disable. A table of a Region has at most one fault of each of the first two. */
 
 #include <inttypes.h>
 
@@ -81,6 +81,41 @@ static void duplicate_evidence(struct fault *fault)
                plural(hits));
 }
 
+/* Disables the fault's Regions, or enables those that no other fault keeps disabled. */
+static void update_disabled(struct fault *fault)
+{
+    uint64_t disabled = 0;
+    for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);)
+        if (other->verb == fault->verb && other->active.lasts)
+            disabled |= other->active.regions;
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        struct aws_region *region = aws_region_of(target->region);
+        if (region != NULL)
+            view_set_disabled(region, disabled >> target->index & 1);
+    }
+}
+
+static bool disable_begin(struct fault *fault)
+{
+    update_disabled(fault);
+    return true;
+}
+
+static void disable_evidence(struct fault *fault)
+{
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
+        struct aws_region *region = aws_region_of(target->region);
+        active_fault_observe(&fault->active, SIGN_CONFIRMED,
+                             region != NULL && view_saw_disabled(region));
+    }
+    fault_note(fault, "%s Region has said that it was disabled",
+               active_fault_had_effect(&fault->active) ? "a" : "no");
+}
+
+const struct verb verb_disable = {.begin = disable_begin,
+                                  .end = update_disabled,
+                                  .settled = pause_is_announced,
+                                  .evidence = disable_evidence};
 const struct verb verb_key = {
     .begin = begin, .end = end, .settled = fault_targets_settled, .evidence = key_evidence};
 const struct verb verb_duplicate = {

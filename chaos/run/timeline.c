@@ -50,7 +50,7 @@ static bool has_keyless_replica(const struct run *run)
     cluster_each(region, &run->cluster)
         if (region->last_status != NULL)
             status_each(table, region->last_status->tables)
-                if (table->keyless && !table->regional)
+                if (table->keyless && !table->disabled && !table->regional)
                     return true;
     return false;
 }
@@ -195,8 +195,8 @@ static void require_replicas(struct run *run)
             if (table->forced_splits == 0 && !table->key_lapsed)
                 continue;
             run_fail(run,
-                     "the replica in %s cannot return to its global table, because its KMS key "
-                     "was unusable for too long; only a workload of kind exec can be judged then",
+                     "the replica in %s cannot return to its global table, because it was "
+                     "inaccessible for too long; only a workload of kind exec can be judged then",
                      region->name);
             return;
         }

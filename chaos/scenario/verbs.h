@@ -126,10 +126,11 @@ enum scenario_verb_flag {
     VERB_ENDS_OTHERS = 1 << 0, /* and does no harm of its own */
     VERB_KILLS = 1 << 1,
     VERB_PAUSES = 1 << 2,
-    VERB_REFUSES_CLIENTS = 1 << 3, /* without a signal to the process */
+    VERB_REFUSES_CLIENTS = 1 << 3, /* without a signal; a stop for the failover time */
     VERB_DELAY_IN_MS = 1 << 4,     /* a Region times `delay`, in whole milliseconds */
     VERB_WHOLE_PERCENT = 1 << 5,   /* a Region takes `percent` as a whole number */
-    VERB_STOPS_PART = 1 << 6       /* of conflict/zone.h */
+    VERB_STOPS_PART = 1 << 6,      /* of conflict/zone.h */
+    VERB_STOPS_WRITES = 1 << 7     /* with any parameters: an outage for home rules */
 };
 
 /* What a back end can observe of a fault. It had an effect if all signs of its verb were seen. */
@@ -254,7 +255,7 @@ struct scenario_phrase {
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
          PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, SIGN_HIT, "No space is left (ENOSPC)",       \
-         .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})                               \
+         .flags = VERB_STOPS_WRITES, .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})   \
     VERB(DISK_SLOW, "disk.slow", HOLDS, DISK, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                \
          PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) |            \
              PARAM_BIT(ZONE),                                                                      \
@@ -274,7 +275,8 @@ struct scenario_phrase {
          "Cuts the end off the newest file")                                                       \
     VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
          PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, SIGN_HIT,                              \
-         "Writes only half of the next write, and ends the process there", .flags = VERB_KILLS)    \
+         "Writes only half of the next write, and ends the process there",                         \
+         .flags = VERB_KILLS | VERB_STOPS_WRITES)                                                  \
     VERB(DISK_WIPE, "disk.wipe", HOLDS, DISK, PARAM_BIT(REGION), 0, PROCESS_START,                 \
          SIGN_STOPPED | SIGN_HIT, "Ends a Region's process and removes its data",                  \
          .flags = VERB_KILLS, .phrase = {"", " went down and lost its disk", SEVERITY_WIPED})      \
@@ -326,7 +328,7 @@ struct scenario_phrase {
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_HIT,           \
          "Resets a Region's connections to its PostgreSQL servers and refuses new ones",           \
-         .flags = VERB_REFUSES_CLIENTS,                                                            \
+         .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"PostgreSQL became unreachable for ", "", SEVERITY_DOWN})                      \
     VERB(STORE_SLOW, "store.slow", HOLDS, STORE, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
          PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, SIGN_HIT,                          \
@@ -334,9 +336,11 @@ struct scenario_phrase {
          .phrase = {"PostgreSQL became slow for ", "", SEVERITY_OTHER})                            \
     VERB(STORE_KILL_PRIMARY, "store.kill_primary", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,   \
          SIGN_STOPPED, "Kills a Region's primary PostgreSQL server and promotes a standby",        \
+         .flags = VERB_STOPS_WRITES,                                                               \
          .phrase = {"the PostgreSQL primary of ", " was killed", SEVERITY_DOWN})                   \
     VERB(STORE_HANG, "store.hang", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_STOPPED,     \
          "Freezes a Region's primary PostgreSQL server (SIGSTOP) and promotes a standby",          \
+         .flags = VERB_STOPS_WRITES,                                                               \
          .phrase = {"the PostgreSQL primary of ", " froze", SEVERITY_CUT_OFF})                     \
     VERB(REQUEST, "request", HOLDS, CLIENTS, PARAM_BIT(KIND),                                      \
          REQUEST_AIM | PARAM_BIT(UNREPLICATED) | PARAM_BIT(KEEP), HEAL_ALL, SIGN_HIT,              \
@@ -357,6 +361,11 @@ struct scenario_phrase {
          PARAM_BIT(REGION) | PARAM_BIT(TABLE), PARAM_BIT(PERCENT), HEAL_ALL, SIGN_HIT,             \
          "Repeats and swaps the table's Kinesis records",                                          \
          .phrase = {"the fault kinesis.duplicate was set in ", "", SEVERITY_OTHER})                \
+    VERB(REGION_DISABLE, "region.disable", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,           \
+         SIGN_CONFIRMED,                                                                           \
+         "Disables a Region for the account: its calls fail and its replication stops",            \
+         .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
+         .phrase = {"", " was disabled", SEVERITY_CUT_OFF})                                        \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, SIGN_ENDED,                    \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, 0, "Ends all faults",                 \

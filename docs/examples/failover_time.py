@@ -16,7 +16,7 @@ from typing import Any
 SECOND = 10**9
 NEVER = inf
 STOPS = ("process.", "leader.kill", "disk.wipe", "disk.torn_write", "store.cut", "client.block", "api.error",
-         "api.throttle", "kms.disable")
+         "api.throttle", "kms.disable", "region.disable")
 Bounds = tuple[float, float]  # in nanoseconds; an infinite upper bound alone means that there is none
 
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 
 #include "chaos/aws/aws_internal.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/cluster/status/status.h"
 #include "conflict/base/hash.h"
 #include "conflict/region_id.h"
@@ -392,7 +393,7 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
     if (status->ready)
         describe_absent_tables(region, lines);
     status_each(table, status->tables) {
-        if (!table->keyless)
+        if (!table->keyless || table->disabled)
             continue;
         aws_line(lines, true, "Table %s in %s %s.", table->name, region->name,
                  table->archived ? "is archived, because its KMS key was unusable for 7 days. A "
@@ -412,6 +413,27 @@ static void describe(struct aws_region *region, uint64_t since_ns, json_t *lines
     }
 }
 
+/* Tells a report of the tables in a disabled Region that no other copy stands in for. */
+static void describe_disabled(const struct aws_region *region, json_t *lines)
+{
+    if (region == NULL || region->process->last_status == NULL || region->process->wiped)
+        return;
+    uint64_t count = 0, forced_splits = 0;
+    status_each(table, region->process->last_status->tables)
+        if (table->disabled && !is_served(region, table)) {
+            count++;
+            forced_splits += table->forced_splits;
+        }
+    if (count == 0)
+        return;
+    aws_line(lines, true, "%s is disabled, and has %s that no other Region serves in full.",
+             region->name, text_counted(count, "table").text);
+    mark_last(lines,
+              json_pack("{s:s, s:b}", "unreadable",
+                        "a table's Region is disabled, and no other copy serves all that it has",
+                        "listed_live", forced_splits == 0));
+}
+
 void keys_status(struct aws_region *region, json_t *lines)
 {
     describe(region, UINT64_MAX, lines);
@@ -429,4 +451,6 @@ void keys_report(struct cluster *cluster, struct aws_span span, json_t *lines)
         json_t *line = json_array_get(lines, i);
         json_object_set(line, "unusable_key", json_object_get(line, "trouble"));
     }
+    cluster_each(process, cluster)
+        describe_disabled(aws_region_of(process), lines);
 }

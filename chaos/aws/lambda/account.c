@@ -147,8 +147,8 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
                        text_counted(perhaps[i].count, perhaps[i].noun).text, perhaps[i].fate);
     if (counts->stranded > 0)
         buf_printf(to,
-                   " It got %s that may be lost: the last copies were in replicas that have lost "
-                   "their KMS key, or were forced out of the global table.",
+                   " It got %s that may be lost: the last copies were in replicas that are "
+                   "inaccessible, or were forced out of the global table.",
                    text_counted(counts->stranded, "change").text);
     if (counts->lost > 0) {
         buf_append_text(to, " The lost changes were handled in ");

@@ -18,6 +18,8 @@ struct view {
     json_t *list;                      /* of all rows */
     json_t *keyless, *paused;          /* their keys are tables */
     uint64_t version, asked, known;
+    uint64_t disabled_ms; /* since when this Region is disabled; 0: it is not */
+    bool saw_disabled;
     bool busy; /* the timer is set, or a call is under way */
     struct aws_timer timer;
     struct list waiters;
@@ -57,6 +59,7 @@ static void on_told(void *context, const struct aws_reply *reply)
         view->known = view->asked;
     json_object_update_existing(view->keyless, json_object_get(reply->json, "keyless"));
     json_object_update_existing(view->paused, json_object_get(reply->json, "paused"));
+    view->saw_disabled |= json_get_flag(reply->json, "disabled");
     schedule(view, reply->json != NULL ? 0 : RETRY_MS);
     release_waiters(view, true);
 }
@@ -103,6 +106,30 @@ void view_set(struct aws_region *region, enum resource_kind kind, const char *na
     if (row != NULL && kind == RESOURCE_TABLE)
         json_object_set_new(view->keyless, name, json_false());
     publish(view);
+}
+
+void view_set_disabled(struct aws_region *region, bool disabled)
+{
+    if (disabled == (find_view(region) != NULL && find_view(region)->disabled_ms > 0))
+        return;
+    const struct view_row row = {.lost_ms = disabled ? aws_now_ms(region) : 0};
+    cluster_each(process, region->cluster)
+        if (!process->witness)
+            view_set(aws_region_of(process), RESOURCE_REGION, region->name, disabled ? &row : NULL);
+    find_view(region)->disabled_ms = row.lost_ms;
+    find_view(region)->saw_disabled &= !disabled;
+}
+
+/* Gives a Region the rows of those that were disabled before it joined the cluster. */
+static void copy_disabled(struct aws_region *region)
+{
+    cluster_each(process, region->cluster) {
+        const struct view *other =
+            process->resources == NULL ? NULL : find_view(aws_region_of(process));
+        if (other != NULL && other->disabled_ms > 0)
+            view_set(region, RESOURCE_REGION, process->name,
+                     &(struct view_row){.lost_ms = other->disabled_ms});
+    }
 }
 
 json_t *view_rows(struct aws_region *region, enum resource_kind kind)
@@ -159,8 +186,15 @@ bool view_saw_paused(struct aws_region *region, const char *table)
     return find_view(region) != NULL && json_get_flag(find_view(region)->paused, table);
 }
 
+bool view_saw_disabled(struct aws_region *region)
+{
+    return find_view(region) != NULL && find_view(region)->saw_disabled;
+}
+
 static void on_change(struct aws_region *region, enum aws_change change)
 {
+    if (change == AWS_STARTED)
+        copy_disabled(region);
     struct view *view = find_view(region);
     if (view == NULL)
         return;
@@ -171,7 +205,7 @@ static void on_change(struct aws_region *region, enum aws_change change)
         release_waiters(view, false);
     } else if (change == AWS_WIPED || change == AWS_RESET) {
         for (size_t i = 0; i < RESOURCE_KIND_COUNT; i++)
-            if (i != RESOURCE_TABLE && i != RESOURCE_PAUSE && i != RESOURCE_HOLD)
+            if (i == RESOURCE_KEY || i == RESOURCE_ALIAS || i == RESOURCE_STREAM)
                 json_object_clear(view->rows[i]);
         publish(view);
     } else if (change == AWS_CLOSED) {

@@ -24,6 +24,8 @@ struct view_row {
 /* NULL removes the row. A wipe and a reset remove all rows but those of faults. */
 void view_set(struct aws_region *region, enum resource_kind kind, const char *name,
               const struct view_row *row);
+/* Tells all Regions, also later ones, whether this one is disabled. A repeat keeps the time. */
+void view_set_disabled(struct aws_region *region, bool disabled);
 /* Borrowed: an object whose keys are the names of the rows. It may be NULL. */
 json_t *view_rows(struct aws_region *region, enum resource_kind kind);
 /* Whether the Region has the present list, or is not there to be told. Takes NULL. */
@@ -36,5 +38,7 @@ json_t *view_answer(struct aws_call *call, json_t *answer);
 bool view_saw_keyless(struct aws_region *region, const char *table);
 /* Likewise, that its replica of the table was paused. */
 bool view_saw_paused(struct aws_region *region, const char *table);
+/* Likewise, that it was disabled. */
+bool view_saw_disabled(struct aws_region *region);
 
 #endif

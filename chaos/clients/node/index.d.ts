@@ -467,7 +467,7 @@ export interface LostWrite {
   /** A request that its client had given up overwrote it. */
   late: boolean;
   /** Where it still lies. A Region that is `serving` will overwrite it when it hears of the winner. */
-  held_by: { region: string; state: 'serving' | 'dead' | 'paused' | 'filling' | 'removing' | 'keyless' }[];
+  held_by: { region: string; state: 'serving' | 'dead' | 'paused' | 'filling' | 'removing' | 'keyless' | 'disabled' }[];
   /** The Region whose loss took the last copy. */
   lost_in: string | null;
   /** The header `x-tidemark-unit` of its request. */

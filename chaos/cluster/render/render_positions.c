@@ -63,6 +63,9 @@ void render_converged(json_t *answer, struct buf *to)
         buf_printf(to,
                    "  %s: the loss of its KMS key has stopped it in %s; see `tidemark status`\n",
                    text(entry, "table"), text(entry, "region"));
+    json_each(entry, json_object_get(answer, "disabled"))
+        buf_printf(to, "  %s: its Region %s is disabled; see `tidemark status`\n",
+                   text(entry, "table"), text(entry, "region"));
     json_each(entry, json_object_get(answer, "split_off"))
         buf_printf(
             to, "  %s: the table in %s was split off, so it may differ from others of this name\n",
@@ -117,6 +120,8 @@ static void render_risk(json_t *region, struct buf *to)
             buf_append_text(to, "unknown, as it may have writes that no other Region has");
         if (json_get_flag(table, "keyless_peer"))
             buf_append_text(to, "; a replica without its KMS key counts as no copy");
+        if (json_get_flag(table, "disabled_peer"))
+            buf_append_text(to, "; a replica in a disabled Region counts as no copy");
         buf_append_u8(to, '\n');
     }
 }

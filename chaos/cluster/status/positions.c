@@ -91,7 +91,8 @@ static bool read_table(struct positions *sample, uint16_t region, const struct s
     copy->ever_strong = shown->ever_strong;
     copy->denied = shown->denied;
     copy->paused = shown->paused;
-    copy->keyless = shown->keyless;
+    copy->keyless = shown->keyless && !shown->disabled;
+    copy->disabled = shown->disabled;
     copy->filling = shown->creating && !shown->loading;
     copy->fenced = shown->fenced;
     copy->items = shown->items;

@@ -34,6 +34,7 @@ struct positions_copy { /* one table in one Region */
     bool denied;      /* a resource policy denies its replication */
     bool paused;      /* a fault pauses its replication */
     bool keyless;     /* its KMS key is unusable */
+    bool disabled;    /* its Region is disabled; `keyless` is then false */
     uint64_t items;
     uint64_t fenced; /* writes that moves of homes have refused since the Region started */
     /* By peer: the age of the oldest write made here that the peer has not acknowledged. */

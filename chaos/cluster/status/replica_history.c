@@ -217,7 +217,7 @@ static void hear_table(struct replica_history *replicas,
                                       .first_ns = answer->asked_ns};
         table->copies[answer->region] = copy;
     }
-    if (shown->keyless) {
+    if (shown->keyless && !shown->disabled) {
         if (table->keyless.regions == 0)
             table->keyless.from_ns = replicas->asked_ns[answer->region];
         table->keyless.regions |= UINT64_C(1) << answer->region;
@@ -246,6 +246,7 @@ static void hear_table(struct replica_history *replicas,
     if (!copy->keyless || !shown->keyless || replica_history_copy_writes(copy) != writes)
         copy->stopped_ns = shown->keyless ? answer->answered_ns : answer->asked_ns;
     copy->keyless = shown->keyless && table->had_key;
+    copy->disabled = shown->disabled;
     if (table->counted && (replica_history_copy_writes(copy) > writes || items > copy->most_items))
         replicas->grown_ns = answer->asked_ns;
     copy->most_items = items > copy->most_items ? items : copy->most_items;

@@ -61,7 +61,8 @@ struct replica_copy {
     uint64_t outsiders;    /* likewise, by their ids: those that the cluster was started without */
     uint64_t others_heard; /* the Regions whose answers are in `others_knew` */
     bool deleting, filling;
-    bool keyless;        /* the loss of its KMS key has stopped it */
+    bool keyless;        /* the loss of its KMS key has stopped it, or `disabled` has */
+    bool disabled;       /* its Region is disabled */
     uint64_t stopped_ns; /* with `keyless`: since when. Otherwise last_ns */
     bool as_replica;     /* it was deleted as one replica of several */
     bool split;          /* it was disassociated, and goes on as a copy of another table */

@@ -145,7 +145,7 @@ static void list_removals(const struct replica_history *replicas, const struct r
                 arena_grow(arena, to->removals, to->removal_count, &cap, sizeof(*to->removals));
             to->removals[to->removal_count++] =
                 (struct final_removal){under_way ? copy->stopped_ns : copy->gone_ns, i, under_way,
-                                       under_way && !copy->deleting};
+                                       under_way && !copy->deleting, under_way && copy->disabled};
         }
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++) {
         uint64_t at_ns = find_unseen_exit(replicas, table, i);

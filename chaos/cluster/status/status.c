@@ -86,7 +86,9 @@ static struct status_table read_table(struct arena *arena, const json_t *from)
                                  .forced_splits = json_get_whole(from, "forced_splits"),
                                  .denied = json_get_flag(from, "denied"),
                                  .paused = json_get_flag(from, "paused"),
-                                 .keyless = json_get_flag(from, "keyless"),
+                                 .keyless = json_get_flag(from, "keyless") ||
+                                            json_get_flag(from, "disabled"),
+                                 .disabled = json_get_flag(from, "disabled"),
                                  .key_lapsed = json_get_flag(from, "key_lapsed"),
                                  .partitions = json_get_whole(from, "partitions"),
                                  .ranges = json_get_whole(from, "ranges"),

@@ -53,7 +53,8 @@ struct status_table {
     uint64_t forced_splits;
     bool denied;        /* a resource policy denies its replication in this Region */
     bool paused;        /* a fault pauses its replication in this Region */
-    bool keyless;       /* its KMS key is unusable in this Region */
+    bool keyless;       /* its KMS key is unusable in this Region, or `disabled` holds */
+    bool disabled;      /* its Region is disabled */
     bool key_lapsed;    /* it stays keyless for good */
     const char *splits; /* what became of its key ranges, in words; empty: nothing */
     uint64_t partitions, ranges, items, tombstones, direct_writes, fenced, denial_changed_ms;

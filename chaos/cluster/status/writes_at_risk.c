@@ -13,10 +13,11 @@
 struct risk {
     const struct positions_table *table;
     uint16_t region;
-    uint64_t others;  /* the table's other members */
-    uint64_t whole;   /* of these, with a copy that is not being filled */
-    uint64_t unsure;  /* of these, that may have more than the sample shows */
-    uint64_t keyless; /* of these, that cannot be read for want of their KMS key */
+    uint64_t others;   /* the table's other members */
+    uint64_t whole;    /* of these, with a copy that is not being filled */
+    uint64_t unsure;   /* of these, that may have more than the sample shows */
+    uint64_t keyless;  /* of these, that cannot be read for want of their KMS key */
+    uint64_t disabled; /* of these, whose Region is disabled */
 };
 
 static json_t *figure(uint64_t value)
@@ -36,9 +37,9 @@ static bool has_applied_all(const struct risk *risk, uint16_t other)
 /* An acknowledged write is on two disks, unless one of them has been lost since. */
 static uint64_t count_strong(const struct risk *risk, bool intact)
 {
-    uint64_t readable = risk->whole & ~risk->keyless;
+    uint64_t readable = risk->whole & ~risk->keyless & ~risk->disabled;
     bool both_others_readable = __builtin_popcountll(readable) == CONSENSUS_MEMBERS - 1;
-    bool safe = (intact && risk->keyless == 0) || both_others_readable;
+    bool safe = (intact && (risk->keyless | risk->disabled) == 0) || both_others_readable;
     for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
         safe |= readable >> id & 1 && has_applied_all(risk, id);
     return safe ? 0 : UNKNOWN;
@@ -56,7 +57,7 @@ static uint64_t count_eventual(const struct risk *risk)
     if (risk->table->copies[risk->region]->ever_strong && risk->whole == 0)
         return UNKNOWN;
     for (uint16_t origin = 1; origin <= REGION_ID_MAX; origin++)
-        count += count_of(risk, origin, risk->others & ~risk->keyless);
+        count += count_of(risk, origin, risk->others & ~risk->keyless & ~risk->disabled);
     return count;
 }
 
@@ -109,19 +110,21 @@ static json_t *table_json(const struct risk_view *view, const struct positions_t
             continue;
         risk.unsure |= (uint64_t)table->copies[id]->filling << id;
         risk.keyless |= (uint64_t)table->copies[id]->keyless << id;
+        risk.disabled |= (uint64_t)table->copies[id]->disabled << id;
         risk.whole |= (uint64_t)!table->copies[id]->filling << id;
     }
     uint64_t gone = copy->strong ? count_strong(&risk, view->intact) : count_eventual(&risk);
     const char *kind = copy->strong ? "strong" : risk.others == 0 ? "alone" : "eventual";
     bool estimate = gone != 0 && gone != UNKNOWN && may_be_carried(&risk, view->wiped);
     /* A table that was split off keeps its earlier writes. The logs do not show which. */
-    bool may_be_elsewhere = (risk.unsure | risk.keyless) != 0 || estimate ||
+    bool may_be_elsewhere = (risk.unsure | risk.keyless | risk.disabled) != 0 || estimate ||
                             positions_has_relative(view->sample, table, POSITIONS_ALL);
     bool exact = gone == 0 || (gone != UNKNOWN && !may_be_elsewhere);
-    return json_pack("{s:s, s:s, s:o, s:o, s:b, s:o*, s:o*, s:o, s:o}", "table", table->name,
+    return json_pack("{s:s, s:s, s:o, s:o, s:b, s:o*, s:o*, s:o*, s:o, s:o}", "table", table->name,
                      "kind", kind, "items", figure(copy->items), "gone", figure(gone), "exact",
                      exact, "estimate", estimate ? json_true() : NULL, "keyless_peer",
-                     risk.keyless != 0 && !exact ? json_true() : NULL, "oldest_ms",
+                     risk.keyless != 0 && !exact ? json_true() : NULL, "disabled_peer",
+                     risk.disabled != 0 && !exact ? json_true() : NULL, "oldest_ms",
                      figure(bound_age(&risk, gone)), "missing",
                      copy->strong ? json_object() : list_missing(&risk));
 }

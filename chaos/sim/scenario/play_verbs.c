@@ -359,6 +359,7 @@ struct play_verb {
     VERB(RANGE_SPLIT, REFUSE("the ranges of a simulated table split only by themselves"))          \
     VERB(TRANSACTION_HOLD, REFUSE("a simulated workload makes no transactions"))                   \
     VERB(TTL_DELAY, REFUSE("the table of a simulated workload has no TTL"))                        \
+    VERB(REGION_DISABLE, REFUSE("the simulator cannot disable a Region"))                          \
     VERB(KMS_DISABLE, REFUSE("a simulated cluster has no KMS"))                                    \
     VERB(KINESIS_DUPLICATE, REFUSE("a simulated cluster has no Kinesis"))                          \
     VERB(REQUEST, REFUSE("a simulated cluster has no front door"))

@@ -50,6 +50,7 @@ struct final_removal { /* of a replica, while the table lived on elsewhere */
     uint8_t region;
     bool under_way; /* it serves no more, and still has its writes; only in a cluster that runs */
     bool keyless;   /* with `under_way`: it is not being removed, but lacks its KMS key */
+    bool disabled;  /* likewise, but its Region is disabled; this overrides `keyless` */
 };
 
 /* A copy of the table that is no survivor. Its numbers are those of its last answer. */

@@ -36,7 +36,7 @@ const char *lost_reason_name(enum missing_reason reason)
     return reason_names[reason];
 }
 
-enum standing { PAUSED, DEAD, FILLING, REMOVING, KEYLESS };
+enum standing { PAUSED, DEAD, FILLING, REMOVING, KEYLESS, DISABLED };
 
 static const struct {
     const char *name, *words;
@@ -44,7 +44,8 @@ static const struct {
                  [DEAD] = {"dead", "down"},
                  [FILLING] = {"filling", "still being filled"},
                  [REMOVING] = {"removing", "being removed"},
-                 [KEYLESS] = {"keyless", "without its KMS key"}};
+                 [KEYLESS] = {"keyless", "without its KMS key"},
+                 [DISABLED] = {"disabled", "disabled"}};
 
 /* Why a Region does not serve a table. NULL: any of its tables. */
 static enum standing find_standing(const struct outcome *outcome, const char *table_id,
@@ -64,7 +65,9 @@ static enum standing find_standing(const struct outcome *outcome, const char *ta
         enum standing standing = FILLING;
         for (uint32_t j = 0; j < final->removal_count; j++)
             if (final->removals[j].under_way && final->removals[j].region == region)
-                standing = final->removals[j].keyless ? KEYLESS : REMOVING;
+                standing = final->removals[j].disabled  ? DISABLED
+                           : final->removals[j].keyless ? KEYLESS
+                                                        : REMOVING;
         found |= 1u << standing;
     }
     return found != 0 ? (enum standing)__builtin_ctz(found) : FILLING;

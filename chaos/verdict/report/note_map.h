@@ -279,7 +279,7 @@ DOUBT(HISTORY_FORGOTTEN,
       "The cluster has forgotten its oldest faults or tables, so the count begins late.",
       "Choose a shorter --since, or run `tidemark reset` before the next test.")
 DOUBT(KEY_LOST, "The list may be incomplete: {why}.",
-      "Enable the key again before the end, if you can.")
+      "Enable the key or the Region again before the end, if you can.")
 DOUBT(EARLIER_WRITES_MISSING,
       "Table {table} may lack writes<, up to {count},> from before this `tidemark up`.",
       "They are lost, unless a replica that is down has them. A shorter --since leaves them out.")

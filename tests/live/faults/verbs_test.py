@@ -111,6 +111,7 @@ class Faults(ClusterTest):
             "partition": ({"shape": "one", **here}, lambda: self.link()["state"] == "cut"),
             "client.block": (here, lambda: self.fails(self.write) == "no answer"),
             "api.error": (here, lambda: self.fails(self.write) == "InternalServerError"),
+            "region.disable": (here, lambda: self.fails(self.write) == "UnrecognizedClientException"),
             "api.throttle": ({**here, "operations": ["PutItem"]}, lambda: "Throughput" in self.fails(self.write)),
             "clock.offset": ({**here, "offset": "5s"}, clock("offset_ms", 5000)),
             "clock.step": ({**here, "offset": "-2s"}, clock("offset_ms", -2000)),

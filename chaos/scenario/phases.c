@@ -170,6 +170,8 @@ void scenario_read_phases(struct reader *reader, const struct node *node, void *
     if (reader->fault_count > SCENARIO_FAULTS_MAX)
         reader_fail(reader, node, "too many faults: %u, and at most %d in a scenario",
                     reader->fault_count, SCENARIO_FAULTS_MAX);
+    for (uint32_t i = 0; i < scenario->phases[0].fault_count; i++)
+        scenario->phases[0].faults[i].at_start = scenario->phases[0].faults[i].at_ns == 0;
     scenario_finish_faults(reader, node, scenario);
 }
 

@@ -243,6 +243,7 @@ struct scenario_fault {
     uint32_t order;  /* among those of its phase */
     uint8_t verb;    /* enum scenario_verb */
     bool drawn;      /* by random_expand */
+    bool at_start;   /* the file has it at 0s of the first phase */
     uint64_t given;  /* set of PARAM_BIT: what the file says; the others are defaults or unused */
 
     uint8_t region, from, to; /* index, ALL, LEADER or NONE */

@@ -132,6 +132,9 @@ class Phases(Agreement):
             "the leader is known at the start": (scenario(
                 {"for": "500ms", "faults": [{"at": "0s", "do": "leader.kill"}]}, {"do": "heal-all", "until": {
                     "leaders": True}}, {"until": {"writes": 3}}, mode="strong"), PASS),
+            "a scenario chooses its first leader": (scenario(
+                {"for": "1s", "faults": [{"at": "0s", "do": "leader.transfer", "to": USA}], "until": {"writes": 3}},
+                mode="strong"), PASS),
             "two members elect a leader": (scenario({"until": {"writes": 3}}, {
                 "faults": [{"at": "0s", "do": "leader.kill"}], "until": {"leaders": True}}, mode="strong"), PASS),
             "no convergence behind a cut": (scenario(

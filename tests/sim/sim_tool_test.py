@@ -114,6 +114,14 @@ class Sim(ToolTest):
         self.assertIn("store.hang can't be simulated", run("--scenario", "store-failover").stderr)
         self.assertIn("spares can't be simulated", run("--scenario", "store-two-owners").stderr)
 
+    def test_a_smaller_run_times_out_in_the_same_phase(self):
+        """With too few operations, the first phase would time out instead."""
+        path = self.path("waits.yaml", json.dumps({"name": "waits", "workload": {"rate": "60/s"}, "phases": [
+            {"name": "warm", "until": {"writes": 20, "timeout": "5s"}},
+            {"name": "outage", "until": {"writes": 20, "timeout": "1s"},
+             "faults": [{"do": "process.kill", "region": "all"}]}]}))
+        self.assertRegex(run("--scenario", path).stdout, r"\nsmaller run: .*phase outage ")
+
     def test_a_scenario_that_fails_comes_smaller_and_again(self):
         path = self.path("it's lost.yaml", SCENARIO % ("eventual", "converged"))
         svg = self.path("lost.svg")

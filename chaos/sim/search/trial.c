@@ -68,7 +68,7 @@ static void print_expects(const struct outcome *outcome, struct buf *to)
                        evidence->faults[i].evidence);
 }
 
-/* Which checkers and expectations failed: numbers may differ from run to run. */
+/* Which checkers, expectations and phases failed: numbers may differ from run to run. */
 static void make_key(const struct outcome *outcome, struct buf *to)
 {
     for (uint32_t i = 0; i < outcome->check_count; i++)
@@ -77,6 +77,9 @@ static void make_key(const struct outcome *outcome, struct buf *to)
     for (uint32_t i = 0; i < outcome->expect_count; i++)
         if (outcome->expects[i].result == THRESHOLD_BROKEN)
             buf_printf(to, "%s;", outcome->expects[i].expect->text);
+    for (uint32_t i = 0; i < outcome->evidence->phase_count; i++)
+        if (outcome->evidence->phases[i].timed_out)
+            buf_printf(to, "phase %u;", i);
 }
 
 /* The page that `tidemark chaos run` makes. Nothing lies beside it, since the command that it names

@@ -116,7 +116,7 @@ static void faults_begin_at_their_times(void **state)
 static void stop_if_must_hold_without_a_break(void **state)
 {
     (void)state;
-    start("phases: [{for: 9s, faults: [{at: 8s, " KILL "}]}], stop_if: {error_rate: '!=0 for 1s'}");
+    start("phases: [{for: 9s, faults: [{at: 8s, " KILL "}]}], stop_if: {error_rate: '==1 for 1s'}");
     seen.load.stop_if[0] = 1;
     expect_until(1000, "0 begin phase");
     seen.load.stop_if[0] = NAN;

@@ -131,6 +131,7 @@ static int set_up(void **state)
     static const struct config defaults;
     fixture->cluster = (struct cluster){.loop = &fixture->loop,
                                         .config = &defaults,
+                                        .data = ".",
                                         .regions = &fixture->region,
                                         .region_count = 1};
     fixture->control = control_open(&fixture->cluster, "127.0.0.1:0", &error);

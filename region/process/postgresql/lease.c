@@ -179,9 +179,10 @@ static void wait_for_lock(struct lease *lease, uint32_t timeline_seen, bool firs
         const char *text = (const char *)reason.at;
         tell_reason(&last, text, spare);
         refusals = outcome == ATTEMPT_REFUSED ? refusals + 1 : 0;
-        if (first_start && refusals == REFUSALS_MAX)
+        bool overdue = deadline_now_ms() >= end_ms; /* slow logins leave time for fewer refusals */
+        if (first_start && refusals >= (overdue ? 2 : REFUSALS_MAX))
             session_exit(log, STORE_EXIT_REFUSED, "the server refuses this Region", text);
-        if (deadline_now_ms() >= end_ms)
+        if (overdue)
             session_exit(log, STORE_EXIT_RESTART,
                          spare ? "still a spare, and ends to be started again"
                                : "no server takes writes",

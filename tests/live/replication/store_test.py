@@ -14,6 +14,7 @@ import shutil
 import signal
 import subprocess
 import time
+import unittest
 
 from lib import postgresql
 from lib import warden
@@ -460,7 +461,11 @@ class Access(Case):
 
 
 def load_tests(_loader, classes, _pattern):
-    return classes if LONG else SideBySide(case for cases in classes for case in cases)
+    """Runs test_wrong_password last and alone: it hashes a password ten times within the Region's wait of 10 s."""
+    cases = [case for cases in classes for case in cases]
+    alone = [case for case in cases if case.id().endswith(".test_wrong_password")]
+    together = SideBySide(case for case in cases if case not in alone)
+    return classes if LONG else unittest.TestSuite([together, SideBySide(alone)])
 
 
 if __name__ == "__main__":

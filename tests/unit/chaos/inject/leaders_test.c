@@ -23,7 +23,8 @@
     "  - name: all\n"                                                                              \
     "    for: 1s\n"                                                                                \
     "    faults:\n"
-#define FAULT(id, rest) "      - {at: 0s, id: " id ", " rest "}\n"
+/* Not at 0s, where a leader.transfer need not move anything. */
+#define FAULT(id, rest) "      - {at: 1ms, id: " id ", " rest "}\n"
 
 static struct grounds grounds;
 

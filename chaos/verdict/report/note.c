@@ -168,7 +168,7 @@ json_t *note_make(enum note_code code, json_t *const *arguments)
                   row->text[strcspn(row->text, "{<")] != '{';
     bool applies = always || !is_empty(arguments[0]);
     bool warns = row->kind == NOTE_KIND_REMARK || row->kind == NOTE_KIND_WARNING ||
-                 row->kind == NOTE_KIND_DOUBT;
+                 row->kind == NOTE_KIND_CAVEAT || row->kind == NOTE_KIND_DOUBT;
     struct filling filling = {json_pack("{ss}", "code", name.text), .next = arguments};
     if (row->kind == NOTE_KIND_HEADLINE) /* its text goes on from its label */
         json_object_set_new(filling.note, "label", json_string(row->label));

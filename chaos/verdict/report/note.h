@@ -20,13 +20,15 @@ enum note_code {
     NOTE_COUNT
 };
 
-/* A WARNING is a figure that the verdict repeats, as it does remarks and doubts. */
+/* A WARNING is a figure that the verdict repeats, as it does remarks and doubts. A CAVEAT is a
+ * warning that a pass shows less than it seems to. It keeps the exit code, but no pass is green. */
 enum note_kind {
     NOTE_KIND_HEADLINE,
     NOTE_KIND_REMARK,
     NOTE_KIND_EVENT,
     NOTE_KIND_FIGURE,
     NOTE_KIND_WARNING,
+    NOTE_KIND_CAVEAT,
     NOTE_KIND_DOUBT,
     NOTE_KIND_LIMIT,
     NOTE_KIND_VERDICT,

@@ -192,7 +192,7 @@ NOTE(GRANTED_ITEM, FIGURE, "Twice", "{item}, in {regions}: a lock may be granted
 NOTE(DEPARTED, WARNING, "Split", "Table {table} in {regions}< comes from a replica that{-regrown}> "
      "has left its global table<, and lacks at least {count} write[|s] of {others}>.")
 NOTE(MORE_DEPARTED, FIGURE, "Split", "{count} more replica[|s] left too.")
-NOTE(LOSS_BEFORE_WRITE, WARNING, "Untested", "{regions} had taken no write before [it was|they "
+NOTE(LOSS_BEFORE_WRITE, CAVEAT, "Untested", "{regions} had taken no write before [it was|they "
      "were] lost, so no write could be lost there.",
      "To test that loss, first wait with `until: {writes: N}` or `tidemark wait writes`.")
 

@@ -16,8 +16,9 @@
 static const char *const parts[] = {
     [NOTE_KIND_HEADLINE] = "headline", [NOTE_KIND_REMARK] = "headline",
     [NOTE_KIND_EVENT] = "timeline",    [NOTE_KIND_FIGURE] = "figures",
-    [NOTE_KIND_WARNING] = "figures",   [NOTE_KIND_DOUBT] = "figures",
-    [NOTE_KIND_LIMIT] = "limits",      [NOTE_KIND_VERDICT] = "verdict"};
+    [NOTE_KIND_WARNING] = "figures",   [NOTE_KIND_CAVEAT] = "figures",
+    [NOTE_KIND_DOUBT] = "figures",     [NOTE_KIND_LIMIT] = "limits",
+    [NOTE_KIND_VERDICT] = "verdict"};
 
 static void set_text(json_t *note, const char *member, const char *text)
 {

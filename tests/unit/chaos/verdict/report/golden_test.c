@@ -92,6 +92,7 @@ static void the_manual_lists_every_code(void **state)
                                            [NOTE_KIND_EVENT] = "The timeline",
                                            [NOTE_KIND_FIGURE] = "Figures",
                                            [NOTE_KIND_WARNING] = "Figures that the verdict repeats",
+                                           [NOTE_KIND_CAVEAT] = "Warnings that qualify a pass",
                                            [NOTE_KIND_DOUBT] = "Why a figure is a range or unknown",
                                            [NOTE_KIND_LIMIT] = "Limits",
                                            [NOTE_KIND_VERDICT] = "Reasons for the verdict",

@@ -9,6 +9,11 @@ struct bytes query_strip(struct bytes path)
 
 struct bytes query_value(struct bytes path, const char *name)
 {
+    return query_value_at(path, name, 0);
+}
+
+struct bytes query_value_at(struct bytes path, const char *name, size_t index)
+{
     struct bytes rest = path;
     size_t skip = query_strip(path).len;
     rest = bytes_make(path.at + skip, path.len - skip);
@@ -19,7 +24,8 @@ struct bytes query_value(struct bytes path, const char *name)
             pair.len = (size_t)(next - pair.at);
         rest = bytes_make(pair.at + pair.len, rest.len - 1 - pair.len);
         size_t len = strlen(name);
-        if (pair.len > len && memcmp(pair.at, name, len) == 0 && pair.at[len] == '=')
+        if (pair.len > len && memcmp(pair.at, name, len) == 0 && pair.at[len] == '=' &&
+            index-- == 0)
             return bytes_make(pair.at + len + 1, pair.len - len - 1);
     }
     return BYTES_NONE;

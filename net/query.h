@@ -10,5 +10,7 @@
 struct bytes query_strip(struct bytes path);
 /* The first value of this name. BYTES_NONE if the name is absent; an empty value has an address. */
 struct bytes query_value(struct bytes path, const char *name);
+/* The same for a name that is repeated. The first value has the index 0. */
+struct bytes query_value_at(struct bytes path, const char *name, size_t index);
 
 #endif

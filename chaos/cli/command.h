@@ -91,9 +91,9 @@ struct invocation {
     bool json;
 
     const char *table, *index, *region, *regions, *endpoint, *since, *until, *wait, *out;
-    const char *error, *operations, *percent, *reason, *key;             /* api */
-    const char *rpo, *missing_max, *failover, *user_outage, *both_wrote; /* report */
-    const char *error_span, *unretried, *strays;
+    const char *error, *operations, *percent, *reason, *key; /* api */
+    json_t *tables;                                          /* of a --table that can be repeated */
+    json_t *thresholds;                                      /* report */
     bool routed;
     const char *units;                            /* report */
     const char *mode, *settle, *to, *from, *only; /* home */

@@ -321,6 +321,8 @@ static void invocation_deinit(struct invocation *invocation)
 {
     json_decref(invocation->values);
     json_decref(invocation->maps);
+    json_decref(invocation->tables);
+    json_decref(invocation->thresholds);
     json_decref(invocation->stores);
     json_decref(invocation->services);
     free(invocation->explore.faults);

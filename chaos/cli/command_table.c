@@ -4,6 +4,7 @@
 #include "chaos/cli/command_table.h"
 
 #include "chaos/base/text/text.h"
+#include "chaos/cli/thresholds.h"
 #include "chaos/cluster/render/render.h"
 #include "chaos/cluster/status/diff.h"
 #include "chaos/control/control.h"
@@ -79,6 +80,7 @@ static void take_shard(void *arguments, char *value, struct argp_state *state)
 // clang-format off
 #define OPTIONS(...) .options = (const struct option_row[]){__VA_ARGS__, {0}}
 #define MEMBER(member) OPTION_MEMBER(struct invocation, member)
+#define THRESHOLD THRESHOLD_MEMBER(struct invocation, thresholds)
 #define GET(path) .method = "GET", .route = (path)
 #define POST(path) .method = "POST", .route = (path)
 #define EXIT_CODES "Exit code: 0 done, 1 failed, 2 not understood."
@@ -383,26 +385,26 @@ const struct command command_table[] = {
      "Exit code: 0 done, 1 over a limit on writes, 2 not understood or no cluster, 3 nothing to "
      "judge by, or an expectation cannot be judged, 4 over a limit of time.",
      OPTIONS({"rpo", "N|TIME", "Expect at most N lost writes, or none older than TIME",
-              MEMBER(rpo)},
+              THRESHOLD},
              {"missing", "N", "Expect at most N acknowledged writes that are lost or overwritten",
-              MEMBER(missing_max)},
+              THRESHOLD},
              {"failover", "TIME", "Expect no longer wait for a successful write",
-              MEMBER(failover)},
+              THRESHOLD},
              {"error-span", "TIME", "Expect no longer time from the first error to the last",
-              MEMBER(error_span)},
+              THRESHOLD},
              {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
              {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
              {"unretried", "N", "Expect at most so many failed writes without a retry",
-              MEMBER(unretried)},
+              THRESHOLD},
              {"user-outage", "TIME", "Expect no longer time of errors for the service's users",
-              MEMBER(user_outage), .abbreviations = {"u"}},
+              THRESHOLD, .abbreviations = {"u"}},
              {"both-wrote", "TIME", "Expect no longer time of writes in two Regions at once",
-              MEMBER(both_wrote)},
+              THRESHOLD},
              {"strays", "N", "Expect at most N writes outside a home Region that serves",
-              MEMBER(strays)},
+              THRESHOLD},
              {"routed", NULL, "Expect the writes to show that routing by home rules works",
               MEMBER(routed)},
-             {"table", "NAME", "Judge only this table", MEMBER(table)},
+             {"table", "NAME", "Judge only this table; repeatable", MEMBER(tables)},
              {"until", "TIME", "Judge only the requests until 90s, 10m, 2h ago", MEMBER(until)},
              {"units", "trace", "Count each trace id as a unit of work", MEMBER(units)}),
      .shared = "control|json|since|out", .expected = "report [OPTION...]",

@@ -21,13 +21,14 @@ struct arguments {
     struct command_request cluster;
     const char *cluster_file, *homes, *out, *regions, *health;
     char *routing;
-    json_t *services;
+    json_t *services, *thresholds;
     struct table_sources sources;
     struct publish publish;
     bool print, quiet;
 };
 
 #define MEMBER(member) OPTION_MEMBER(struct arguments, member)
+#define THRESHOLD THRESHOLD_MEMBER(struct arguments, thresholds)
 // clang-format off
 static const struct option_row options[] = {
     {.help = "The outage:", .group = 1},
@@ -58,25 +59,22 @@ static const struct option_row options[] = {
     {CONFIG_HEALTH_OPTION, MEMBER(health)},
     {CONFIG_ROUTING_OPTION, MEMBER(routing), .abbreviations = {"ro", "rou", "rout"}},
     {.help = "Expectations (at most):", .group = 4},
-    {"strays", "N", "Writes outside a home that serves (default: 0)", MEMBER(plan.strays),
-     .high = UINT32_MAX},
+    {"strays", "N", "Writes outside a home that serves (default: 0)", THRESHOLD},
     {"routed", NULL, "The writes must show that routing by home rules works", MEMBER(plan.routed)},
     {"rpo", "N|TIME", "Acknowledged writes that are lost with the Region, or the oldest one's age",
-     MEMBER(plan.rpo), .abbreviations = {"r"}},
-    {"missing", "N", "Acknowledged writes that are lost or overwritten", MEMBER(plan.missing),
-     .high = UINT32_MAX, .initial = UINT64_MAX},
-    {"failover", "TIME", "The failover time: the longest wait for a write", MEMBER(plan.failover)},
-    {"error-span", "TIME", "From the first bad request to the last", MEMBER(plan.error_span)},
-    {"unretried", "N", "Failed writes without a retry", MEMBER(plan.unretried), .high = UINT32_MAX,
-     .initial = UINT64_MAX},
-    {"takeover", "TIME", "From the loss to the first write elsewhere", MEMBER(plan.takeover),
+     THRESHOLD, .abbreviations = {"r"}},
+    {"missing", "N", "Acknowledged writes that are lost or overwritten", THRESHOLD},
+    {"failover", "TIME", "The failover time: the longest wait for a write", THRESHOLD},
+    {"error-span", "TIME", "From the first bad request to the last", THRESHOLD},
+    {"unretried", "N", "Failed writes without a retry", THRESHOLD},
+    {"takeover", "TIME", "From the loss to the first write elsewhere", THRESHOLD,
      .abbreviations = {"t", "ta"}},
-    {"failback", "TIME", "From the return to the last write elsewhere", MEMBER(plan.failback)},
-    {"user-outage", "TIME", "From the users' first error to their last", MEMBER(plan.user_outage),
+    {"failback", "TIME", "From the return to the last write elsewhere", THRESHOLD},
+    {"user-outage", "TIME", "From the users' first error to their last", THRESHOLD,
      .abbreviations = {"u"}},
-    {"both-wrote", "TIME", "The time of writes in two Regions at once", MEMBER(plan.both_wrote)},
-    {"judge", "TABLE", "Apply --routed, --rpo, --missing and --failover to this table alone",
-     MEMBER(plan.table)},
+    {"both-wrote", "TIME", "The time of writes in two Regions at once", THRESHOLD},
+    {"judge", "TABLE", "Apply --routed, --rpo, --missing and --failover to this table alone; "
+     "repeatable", MEMBER(plan.tables)},
     {.help = "The run:", .group = 5},
     {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
@@ -103,13 +101,11 @@ static const struct option_command command = {
 
 /* ---- Options ---- */
 
-static bool check_time(const char *option, const char *time, bool may_be_zero, struct buf *error)
+static bool check_time(const char *option, const char *time, struct buf *error)
 {
     uint64_t ns;
-    if (time == NULL || (value_time(bytes_text(time), &ns) && (ns > 0 || may_be_zero)))
-        return true;
-    return text_fail(error, "--%s: expected a time%s, such as 5s or 500ms", option,
-                     may_be_zero ? "" : " above 0");
+    return (value_time(bytes_text(time), &ns) && ns > 0) ||
+           text_fail(error, "--%s: expected a time above 0, such as 5s or 500ms", option);
 }
 
 static bool read_arguments(int argc, char **argv, struct arguments *arguments, struct buf *error)
@@ -133,20 +129,12 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
         return text_fail(error, "--mode: expected " HOME_MODES_EXPECTED);
     if (plan->units != NULL && !scenario_units_find(bytes_text(plan->units), &(uint8_t){0}))
         return text_fail(error, "--units: expected " SCENARIO_UNITS_EXPECTED);
-    if (plan->rpo != NULL && scenario_metric_of_rpo(plan->rpo) == METRIC_RPO_COUNT &&
-        !option_number(plan->rpo, 0, UINT32_MAX, &(uint64_t){0}))
-        return text_fail(error, "--rpo: expected " METRIC_RPO_EXPECTED);
-    if (plan->table != NULL && !table_name_allowed(plan->table))
-        return text_fail(error, "--judge: expected " TABLE_NAME_EXPECTED);
-    return check_time("for", plan->down, false, error) &&
-           check_time("before", plan->before, false, error) &&
-           check_time("after", plan->after, false, error) &&
-           check_time("failover", plan->failover, true, error) &&
-           check_time("error-span", plan->error_span, true, error) &&
-           check_time("takeover", plan->takeover, true, error) &&
-           check_time("user-outage", plan->user_outage, true, error) &&
-           check_time("both-wrote", plan->both_wrote, true, error) &&
-           check_time("failback", plan->failback, true, error);
+    json_each(table, plan->tables)
+        if (!table_name_allowed(json_string_value(table)))
+            return text_fail(error, "--judge: expected " TABLE_NAME_EXPECTED);
+    return check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
+           check_time("after", plan->after, error) &&
+           thresholds_read(arguments->thresholds, &plan->thresholds, error);
 }
 
 /* ---- The settings of a running cluster ---- */
@@ -276,15 +264,18 @@ static bool check_limits(const struct drill_plan *plan, const struct config *con
 {
     if (plan->routed && json_object_size(config->homes) == 0)
         return text_fail(error, "--routed needs home rules: add --homes");
-    if (!plan->of_home && (plan->takeover != NULL || plan->failback != NULL))
-        return text_fail(error,
-                         "--%s needs a rule that gives items their home in %s: add --homes, or "
-                         "limit the service with --user-outage and --both-wrote",
-                         plan->takeover != NULL ? "takeover" : "failback", plan->region);
-    if (config->service.settings.regions == 0 &&
-        (plan->user_outage != NULL || plan->both_wrote != NULL))
-        return text_fail(error, "--%s needs --service",
-                         plan->user_outage != NULL ? "user-outage" : "both-wrote");
+    for (uint32_t i = 0; i < plan->thresholds.count; i++) {
+        enum scenario_metric metric = plan->thresholds.at[i].metric;
+        const char *option = scenario_metric_info(metric)->option;
+        if (!plan->of_home && (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK))
+            return text_fail(error,
+                             "--%s needs a rule that gives items their home in %s: add --homes, or "
+                             "limit the service with --user-outage and --both-wrote",
+                             option, plan->region);
+        if (config->service.settings.regions == 0 &&
+            (metric == METRIC_USER_OUTAGE || metric == METRIC_BOTH_WROTE))
+            return text_fail(error, "--%s needs --service", option);
+    }
     return true;
 }
 
@@ -375,6 +366,8 @@ int drill_command(int argc, char **argv)
                                                               : EXIT_USAGE;
     terminal_print_lines(buf_view(&error));
     json_decref(arguments.plan.program);
+    json_decref(arguments.plan.tables);
+    json_decref(arguments.thresholds);
     json_decref(arguments.services);
     free(arguments.routing);
     sources_deinit(&arguments.sources);

@@ -5,9 +5,10 @@
 /* `tidemark drill` takes a home Region away from a program. It writes a scenario and runs it as
  * `tidemark chaos run` does. */
 
+#include "chaos/cli/thresholds.h"
 #include "chaos/cluster/config/config_scenario.h"
 
-/* Times are checked texts, such as "5s". A limit that is NULL or UINT64_MAX is not set. */
+/* Times are checked texts, such as "5s". */
 struct drill_plan {
     const char *file; /* of the settings; may be NULL */
     struct config_omission omission;
@@ -17,12 +18,11 @@ struct drill_plan {
     bool disk;
     bool of_home; /* a rule makes the Region a home; else there is a service */
     const char *before, *down, *after;
-    const char *failover, *error_span, *takeover, *failback, *user_outage, *both_wrote;
-    const char *rpo; /* a count or a time */
-    uint64_t missing, unretried, strays, seed;
+    uint64_t seed;
+    struct thresholds thresholds;
     bool routed;
-    const char *table; /* that the limits are about, where they can be; NULL: all */
-    json_t *program;   /* its words */
+    json_t *tables;  /* that the thresholds are about, where they can be; NULL: all */
+    json_t *program; /* its words */
 };
 
 /* drill_scenario.c. The text is JSON, so no word of the user's can be read as syntax. */

@@ -11,49 +11,54 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-static json_t *at_most(const char *time)
+/* Returns the comparison of a measurement's option, or a list of several. Without the option, it
+ * returns `otherwise`, which may be NULL. */
+static json_t *given(const struct drill_plan *plan, enum scenario_metric metric,
+                     const char *otherwise)
 {
-    return time == NULL ? NULL : json_sprintf("<=%s", time);
+    json_t *all cleanup(json_decrefp) = json_array();
+    for (uint32_t i = 0; i < plan->thresholds.count; i++)
+        if (plan->thresholds.at[i].metric == metric)
+            json_array_append_new(all, json_sprintf("<=%s", plan->thresholds.at[i].value));
+    if (json_array_size(all) == 0)
+        return otherwise != NULL ? json_string(otherwise) : NULL;
+    return json_incref(json_array_size(all) == 1 ? json_array_get(all, 0) : all);
 }
 
-/* A home always has a limit on `takeover`, and a service one on `user_outage`. They are unknown if
- * the program did not try during the outage, and such a drill must not pass. */
-static json_t *limit_of(const char *time, bool always)
-{
-    return time == NULL && always ? json_string(">=0s") : at_most(time);
-}
-
-static json_t *count_at_most(uint64_t count)
-{
-    return count == UINT64_MAX ? NULL : json_sprintf("<=%" PRIu64, count);
-}
-
+/* A home always has a threshold on `takeover`, and a service one on `user_outage`. They are unknown
+ * if the program did not try during the outage, and such a drill must not pass. */
 static json_t *limits_of(const struct drill_plan *plan, const struct config *config)
 {
+    bool has_rules = json_object_size(config->homes) > 0,
+         has_service = config->service.settings.regions != 0;
     const struct {
         enum scenario_metric metric;
         json_t *limit;
     } rows[] = {
         {METRIC_ROUTED, plan->routed ? json_true() : NULL},
-        {METRIC_STRAYS, json_object_size(config->homes) > 0 ? count_at_most(plan->strays) : NULL},
-        {METRIC_TAKEOVER, limit_of(plan->takeover, plan->of_home)},
-        {METRIC_USER_OUTAGE, limit_of(plan->user_outage, config->service.settings.regions != 0)},
-        {METRIC_BOTH_WROTE, at_most(plan->both_wrote)},
-        {METRIC_FAILBACK, at_most(plan->failback)},
-        {METRIC_FAILOVER, at_most(plan->failover)},
-        {METRIC_ERROR_SPAN, at_most(plan->error_span)},
-        {METRIC_UNRETRIED, count_at_most(plan->unretried)},
-        {scenario_metric_of_rpo(plan->rpo), at_most(plan->rpo)},
-        {METRIC_MISSING, count_at_most(plan->missing)},
+        {METRIC_STRAYS, has_rules ? given(plan, METRIC_STRAYS, "<=0") : NULL},
+        {METRIC_TAKEOVER, given(plan, METRIC_TAKEOVER, plan->of_home ? ">=0s" : NULL)},
+        {METRIC_USER_OUTAGE, given(plan, METRIC_USER_OUTAGE, has_service ? ">=0s" : NULL)},
+        {METRIC_BOTH_WROTE, given(plan, METRIC_BOTH_WROTE, NULL)},
+        {METRIC_FAILBACK, given(plan, METRIC_FAILBACK, NULL)},
+        {METRIC_FAILOVER, given(plan, METRIC_FAILOVER, NULL)},
+        {METRIC_ERROR_SPAN, given(plan, METRIC_ERROR_SPAN, NULL)},
+        {METRIC_UNRETRIED, given(plan, METRIC_UNRETRIED, NULL)},
+        {METRIC_RPO_COUNT, given(plan, METRIC_RPO_COUNT, NULL)},
+        {METRIC_RPO_TIME, given(plan, METRIC_RPO_TIME, NULL)},
+        {METRIC_MISSING, given(plan, METRIC_MISSING, NULL)},
     };
     json_t *limits = json_object();
     for (size_t i = 0; i < array_len(rows); i++) {
         const struct metric_info *info = scenario_metric_info(rows[i].metric);
-        if (rows[i].limit != NULL)
-            json_object_set_new(limits, info->name,
-                                info->by_table && plan->table != NULL
-                                    ? json_pack("{s:o}", plan->table, rows[i].limit)
-                                    : rows[i].limit);
+        json_t *limit cleanup(json_decrefp) = rows[i].limit;
+        json_t *by_table cleanup(json_decrefp) = json_object();
+        if (limit == NULL)
+            continue;
+        json_each(table, plan->tables)
+            json_object_set(by_table, json_string_value(table), limit);
+        json_object_set(limits, info->name,
+                        info->by_table && plan->tables != NULL ? by_table : limit);
     }
     return limits;
 }

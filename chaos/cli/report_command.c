@@ -11,6 +11,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/cli/command_table.h"
+#include "chaos/cli/thresholds.h"
 #include "chaos/cluster/render/render.h"
 #include "chaos/cluster/render/render_notes.h"
 #include "chaos/verdict/report/facts.h"
@@ -20,25 +21,24 @@
 
 /* ---- Limits ---- */
 
-/* Adds it to the route's query. False: a message has refused the value. */
-static bool add_limit(enum scenario_metric metric, const char *text, struct buf *path)
+/* Adds the thresholds and their tables to the query. False: a message has refused one. */
+static bool add_thresholds(const struct invocation *invocation, struct buf *path)
 {
-    const struct metric_info *info = scenario_metric_info(metric);
-    bool is_time = info->unit == METRIC_UNIT_TIME;
-    uint64_t value;
-    if (text == NULL)
-        return true;
-    if (is_time ? value_time(bytes_text(text), &value)
-                : option_number(text, 0, UINT32_MAX, &value)) {
-        text_add_parameter(path, text_phrase("max_%s", info->name).text, text);
-        return true;
+    struct buf error cleanup(buf_deinit) = {0};
+    struct thresholds given;
+    if (!thresholds_read(invocation->thresholds, &given, &error)) {
+        terminal_print_lines(buf_view(&error));
+        return false;
     }
-    fprintf(stderr, "tidemark: --%s: expected %s, came '%s'\n", info->option,
-            is_time                      ? "a time such as 5s or 500ms"
-            : metric == METRIC_RPO_COUNT ? METRIC_RPO_EXPECTED
-                                         : "a whole number",
-            text);
-    return false;
+    for (uint32_t i = 0; i < given.count; i++)
+        text_add_parameter(path,
+                           text_phrase("max_%s", scenario_metric_name(given.at[i].metric)).text,
+                           given.at[i].value);
+    text_add_parameter(path, "routed", invocation->routed ? "true" : NULL);
+    text_add_parameter(path, "table", invocation->table); /* it stood before the command's name */
+    json_each(table, invocation->tables)
+        text_add_parameter(path, "table", json_string_value(table));
+    return true;
 }
 
 /* As in a run, wrong data comes before unknown, and that before too slow. */
@@ -137,18 +137,8 @@ int report_command(struct invocation *invocation)
     if (!publish_prepare(&invocation->publish))
         return EXIT_USAGE;
     text_add_parameter(&path, "title", invocation->publish.title);
-    if (!add_limit(METRIC_FAILOVER, invocation->failover, &path) ||
-        !add_limit(METRIC_ERROR_SPAN, invocation->error_span, &path) ||
-        !add_limit(METRIC_UNRETRIED, invocation->unretried, &path) ||
-        !add_limit(METRIC_USER_OUTAGE, invocation->user_outage, &path) ||
-        !add_limit(METRIC_BOTH_WROTE, invocation->both_wrote, &path) ||
-        !add_limit(METRIC_STRAYS, invocation->strays, &path) ||
-        !add_limit(scenario_metric_of_rpo(invocation->rpo), invocation->rpo, &path) ||
-        !add_limit(METRIC_MISSING, invocation->missing_max, &path))
+    if (!add_thresholds(invocation, &path))
         return EXIT_USAGE;
-    text_add_parameter(&path, "table", invocation->table);
-    if (invocation->routed)
-        text_add_parameter(&path, "routed", "true");
     if (invocation->units != NULL &&
         !scenario_units_find(bytes_text(invocation->units), &(uint8_t){0}))
         return command_refuse_word("--units with " SCENARIO_UNITS_EXPECTED, invocation->units);

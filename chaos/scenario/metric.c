@@ -6,7 +6,6 @@
 
 #include "chaos/scenario/metric.h"
 
-#include "chaos/base/text/value.h"
 #include "chaos/scenario/scenario.h"
 #include "conflict/base/check.h"
 
@@ -69,15 +68,6 @@ const char *scenario_metric_label(enum scenario_metric metric)
 {
     const struct metric_info *info = scenario_metric_info(metric);
     return info->new_name != NULL ? info->new_name : info->name;
-}
-
-enum scenario_metric scenario_metric_of_rpo(const char *value)
-{
-    uint64_t number;
-    return value != NULL && !value_whole(bytes_text(value), &number) &&
-                   value_time(bytes_text(value), &number)
-               ? METRIC_RPO_TIME
-               : METRIC_RPO_COUNT;
 }
 
 bool scenario_metric_is_of_homes(enum scenario_metric metric)

@@ -14,7 +14,8 @@
  *   function  measure_of_FUNCTION in chaos/verdict/judge measures it.
  *   runs      the runs that have the figure, and the refusal for the others (metric.c).
  *   help      its description in the schema and on the page.
- *   .option   optional: the option of `report` or `drill` that limits it.
+ *   .option   optional: the option of `report` or `drill` that limits it. If rows share an
+ *             option, the first one whose unit fits the value takes it.
  *   .new_name optional: the key that reports show. Files and JSON keep the released one too. */
 
 #include <stdbool.h>
@@ -160,9 +161,6 @@ const struct metric_info *scenario_metric_info(enum scenario_metric metric);
 const char *scenario_metric_name(enum scenario_metric metric);
 /* The name for people. */
 const char *scenario_metric_label(enum scenario_metric metric);
-/* What a value of --rpo limits: rpo_seconds if it is a time with a unit, and else rpo_count. */
-enum scenario_metric scenario_metric_of_rpo(const char *value);
-#define METRIC_RPO_EXPECTED "a whole number, or a time such as 2s"
 bool scenario_metric_is_of_homes(enum scenario_metric metric);
 /* Why no run of this scenario's workload and mode has the figure; NULL: one may. */
 const char *scenario_never_measured(const struct scenario *scenario, enum scenario_metric metric);

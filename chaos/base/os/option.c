@@ -118,7 +118,7 @@ static void write_option(const char *name, const char *value, json_t *words)
 void option_write(const struct option_row *row, const void *arguments, json_t *words)
 {
     const void *member = (const char *)arguments + row->offset;
-    check(row->kind != OPTION_NUMBER && row->kind != OPTION_REFUSED && row->take == NULL);
+    check(row->kind != OPTION_NUMBER && row->kind < OPTION_PAIRS && row->take == NULL);
     if (row->kind == OPTION_ARRAY || row->kind == OPTION_URLS || row->kind == OPTION_COMMANDS) {
         json_each(value, *(json_t *const *)member)
             write_option(row->name, json_string_value(value), words);
@@ -155,6 +155,12 @@ static void take(const struct option_row *row, void *member, char *value, struct
     case OPTION_COMMANDS:
         option_append(member, value, strlen(value));
         return;
+    case OPTION_PAIRS: {
+        json_t **pairs = member;
+        *pairs = *pairs != NULL ? *pairs : json_array();
+        json_array_append_new(*pairs, json_pack("[so]", row->name, json_string_nocheck(value)));
+        return;
+    }
     case OPTION_REFUSED:
         argp_error(state, "%s", row->help);
         return;

@@ -24,6 +24,7 @@ enum option_kind {
     OPTION_ARRAY,    /* json_t *, owned: an array of the values of a repeated option */
     OPTION_URLS,     /* the same, for values that are URLs and may hold commas */
     OPTION_COMMANDS, /* the same, but a variable holds only one value */
+    OPTION_PAIRS,    /* json_t *, owned: an array of [name, value], which several options share */
     OPTION_REFUSED   /* an option of another command; `help` is the refusal */
 };
 

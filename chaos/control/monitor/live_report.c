@@ -88,6 +88,7 @@ void live_report_job_free(struct live_report_job *job)
     live_listing_free(job->listing);
     if (job->evidence.scenario != NULL)
         evidence_deinit(&job->evidence);
+    arena_deinit(&job->arena);
     buf_deinit(&job->unanswered);
     buf_deinit(&job->answer);
     json_decref(job->members);
@@ -359,7 +360,8 @@ static void ask_item(struct live_report *report)
     struct live_report_job *job = report->job;
     const struct replica_table *table = watch_history(report->config.watch)->tables, *newest = NULL;
     for (; table != NULL; table = table->hh.next)
-        if (strcmp(table->name, job->table) == 0 && (newest == NULL || table->key_types != NULL))
+        if (strcmp(table->name, job->tables.at[0]) == 0 &&
+            (newest == NULL || table->key_types != NULL))
             newest = table;
     job->lookup = item_lookup_new(job->request, newest);
     if (job->lookup == NULL) {
@@ -396,7 +398,9 @@ static void on_heard(struct watch_wait *wait, bool heard)
         uv_timer_start(&report->timer, ask, STILL_MS, 0);
         return;
     }
-    if (job->table[0] != 0 && !knows_table(report, job->table)) {
+    for (uint32_t i = 0; i < job->tables.count; i++) {
+        if (knows_table(report, job->tables.at[i]))
+            continue;
         refuse(job, 404, "table: no table of this name is judged in this cluster");
         end_job(report);
         return;

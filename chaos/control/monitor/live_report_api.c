@@ -11,6 +11,7 @@
 #include "chaos/control/monitor/live_report_internal.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
+#include "net/query.h"
 
 enum { LIMIT_BYTES_MAX = 64 };
 enum { AHEAD_MS_MAX = 1000 }; /* a later since_ms is a mistake, such as a wrong unit */
@@ -119,11 +120,28 @@ static bool read_until(const struct live_report_config *config, struct control_r
                           "until: expected a later moment than since; both count back from now");
 }
 
-static bool read_table(struct control_request *request, struct live_report_job *job)
+static struct bytes query_at(const struct control_request *request, const char *name, size_t index)
 {
-    if (!control_query_table(request))
-        return false;
-    snprintf(job->table, sizeof(job->table), "%s", request->table);
+    return query_value_at(exchange_request(request->exchange)->path, name, index);
+}
+
+static bool read_tables(struct control_request *request, struct live_report_job *job)
+{
+    const char **names = arena_array(&job->arena, const char *, LIVE_REPORT_TABLES_MAX);
+    struct bytes name;
+    for (size_t i = 0; (name = query_at(request, "table", i)).at != NULL; i++) {
+        if (i == LIVE_REPORT_TABLES_MAX)
+            return control_refuse(request, 400, "table: expected at most %d tables",
+                                  LIVE_REPORT_TABLES_MAX);
+        if (!control_set_table(request, name))
+            return control_refuse(request, 400, "table: expected " TABLE_NAME_EXPECTED);
+        uint32_t place = 0;
+        while (place < job->tables.count && !bytes_is(name, names[place]))
+            place++;
+        if (place == job->tables.count)
+            names[job->tables.count++] = bytes_copy_text(&job->arena, name);
+    }
+    job->tables.at = names;
     return true;
 }
 
@@ -136,30 +154,53 @@ static bool read_scope(struct control_request *request, struct live_report_job *
     for (uint32_t i = 0; i < cluster->region_count && from != cluster_region_set(cluster); i++)
         job->from |= (from >> cluster->regions[i].id & 1) << i;
     job->kind = LIVE_REPORT_LOST;
-    return read_table(request, job);
+    return read_tables(request, job);
 }
 
-/* Such as max_failover=5s, for each limit that `tidemark report` has. */
-static bool read_limit(struct control_request *request, enum scenario_metric metric,
-                       struct live_report_job *job)
+/* Adds the threshold once, or for each of several tables. A service has one failover time. */
+static bool add_limit(struct control_request *request, struct scenario_expect limit,
+                      struct live_report_job *job)
+{
+    bool of_service = limit.metric == METRIC_FAILOVER &&
+                      request->control->cluster->config->service.settings.regions != 0;
+    bool by_table =
+        job->tables.count > 1 && scenario_metric_info(limit.metric)->by_table && !of_service;
+    limit.region = SCENARIO_REGION_ALL;
+    limit.text = bytes_copy_text(&job->arena, bytes_text(limit.text));
+    for (uint32_t i = 0; i < (by_table ? job->tables.count : 1); i++) {
+        if (job->limit_count == SCENARIO_EXPECTS_MAX)
+            return control_refuse(request, 400, "expected at most %d thresholds, over all tables",
+                                  SCENARIO_EXPECTS_MAX);
+        limit.table = by_table ? job->tables.at[i] : NULL;
+        job->limits[job->limit_count++] = limit;
+    }
+    return true;
+}
+
+/* Reads each parameter such as max_failover=5s of one measurement. */
+static bool read_limits(struct control_request *request, enum scenario_metric metric,
+                        struct live_report_job *job)
 {
     const struct metric_info *info = scenario_metric_info(metric);
-    struct bytes value = control_query(request, text_phrase("max_%s", info->name).text);
+    struct phrase key = text_phrase("max_%s", info->name);
     bool is_time = info->unit == METRIC_UNIT_TIME;
+    struct bytes value;
     uint64_t most;
-    if (value.at == NULL && info->new_name != NULL)
-        value = control_query(request, text_phrase("max_%s", info->new_name).text);
-    if (value.at == NULL)
-        return true;
-    if (info->option == NULL || (scenario_metric_is_of_homes(metric) && metric != METRIC_STRAYS))
-        return control_refuse(request, 400, "max_%s: only a scenario can limit it", info->name);
-    if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))
-        return control_refuse(request, 400, "max_%s: expected %s", info->name,
-                              is_time ? "a time such as 5s or 500ms" : "a whole number");
-    job->limit_texts[metric] = text_phrase("%s <=%.*s", info->name, (int)value.len, value.at);
-    job->limits[job->limit_count++] = (struct scenario_expect){
-        (uint8_t)metric, .region = SCENARIO_REGION_ALL, .comparison = SCENARIO_AT_MOST,
-        .limit = (double)most, .text = job->limit_texts[metric].text};
+    if (control_query(request, key.text).at == NULL)
+        key = text_phrase("max_%s", scenario_metric_label(metric));
+    for (size_t i = 0; (value = query_at(request, key.text, i)).at != NULL; i++) {
+        if (info->option == NULL ||
+            (scenario_metric_is_of_homes(metric) && metric != METRIC_STRAYS))
+            return control_refuse(request, 400, "max_%s: only a scenario can limit it", info->name);
+        if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))
+            return control_refuse(request, 400, "max_%s: expected %s", info->name,
+                                  is_time ? "a time such as 5s or 500ms" : "a whole number");
+        const struct phrase text = text_phrase("%s <=%.*s", info->name, (int)value.len, value.at);
+        const struct scenario_expect limit = {(uint8_t)metric, .comparison = SCENARIO_AT_MOST,
+                                              .limit = (double)most, .text = text.text};
+        if (!add_limit(request, limit, job))
+            return false;
+    }
     return true;
 }
 
@@ -167,12 +208,11 @@ static bool read_routed(struct control_request *request, struct live_report_job 
 {
     struct bytes routed = control_query(request, "routed");
     job->asks_routed = bytes_is(routed, "true");
+    const struct scenario_expect limit = {METRIC_ROUTED, .comparison = SCENARIO_EQUAL, .limit = 1,
+                                          .text = "routed true"};
     if (job->asks_routed)
-        job->limits[job->limit_count++] = (struct scenario_expect){
-            METRIC_ROUTED, .region = SCENARIO_REGION_ALL, .comparison = SCENARIO_EQUAL, .limit = 1,
-            .text = "routed true"};
-    return job->asks_routed || routed.at == NULL ||
-           control_refuse(request, 400, "routed: expected true");
+        return add_limit(request, limit, job);
+    return routed.at == NULL || control_refuse(request, 400, "routed: expected true");
 }
 
 static bool can_assert(struct control_request *request, const struct live_report_job *job)
@@ -194,12 +234,13 @@ static bool read_format(struct control_request *request, struct live_report_job 
             return control_refuse(request, 400,
                                   "%s: this route takes limits as max_KEY, such as max_missing=0",
                                   limits[i]);
-    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
-        if (!read_limit(request, metric, job))
-            return false;
-    if (!read_routed(request, job) || !read_table(request, job))
+    if (!read_tables(request, job))
         return false;
-    if (!control_query_text(request, "title", sizeof(job->title), job->title))
+    for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
+        if (!read_limits(request, metric, job))
+            return false;
+    if (!read_routed(request, job) ||
+        !control_query_text(request, "title", sizeof(job->title), job->title))
         return false;
     struct bytes format = control_query(request, "format");
     for (job->kind = LIVE_REPORT_HTML; job->kind < array_len(formats); job->kind++)
@@ -228,10 +269,10 @@ static bool read_item(struct control_request *request, struct live_report_job *j
 {
     job->kind = LIVE_REPORT_ITEM;
     job->writes_max = ITEM_WRITES_DEFAULT;
-    if (!read_table(request, job) ||
+    if (!read_tables(request, job) ||
         !control_query_whole(request, "limit", 1, ITEM_WRITES_MAX, &job->writes_max))
         return false;
-    return job->table[0] != 0 || control_refuse(request, 400, "table: expected a table's name");
+    return job->tables.count > 0 || control_refuse(request, 400, "table: expected a table's name");
 }
 
 static void ask_next_page(struct live_report *report, struct control_request *request)
@@ -276,5 +317,5 @@ void live_report_api(void *context, struct control_request *request, enum contro
         read_until(config, request, job))
         live_report_enqueue(context, job);
     else
-        free(job);
+        live_report_job_free(job);
 }

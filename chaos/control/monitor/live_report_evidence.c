@@ -294,12 +294,10 @@ static void begin_evidence(const struct live_report_config *config, struct live_
     evidence_init(evidence, &job->scenario);
     evidence->title = job->title[0] != 0 ? job->title : NULL;
     evidence->of_options = true;
-    if (job->table[0] != 0) {
-        const char *name = job->table;
-        evidence->only_table = job->kind <= LIVE_REPORT_BOTH ? name : NULL;
-        job->scenario.workload.tables =
-            (struct scenario_texts){arena_copy(&evidence->arena, &name, sizeof(name)), 1};
-    }
+    if (job->tables.count > 0)
+        job->scenario.workload.tables = job->tables;
+    if (job->tables.count == 1 && job->kind <= LIVE_REPORT_BOTH)
+        evidence->only_table = job->tables.at[0];
     const char *functions = config->control->cluster->config->functions;
     if (functions != NULL) /* the judge asks only whether there are any */
         job->scenario.cluster.functions =

@@ -17,6 +17,7 @@
 
 enum {
     LIVE_REPORT_WAITING_MAX = 64,  /* requests; more are refused */
+    LIVE_REPORT_TABLES_MAX = 64,   /* that one request names */
     LIVE_REPORT_LOSSES_MAX = 256,  /* that wait to be counted; more are told without a count */
     LIVE_REPORT_LOST_MAX = 100000, /* entries of /v1/lost */
     LIVE_REPORT_LOST_BYTES_MAX = 32 << 20,
@@ -42,11 +43,11 @@ struct live_report_job {
     struct control_request *request; /* NULL for LIVE_REPORT_LOSSES */
     uint64_t since_ns;               /* 0: from the start */
     uint64_t until_ns;               /* 0: up to now */
-    char table[TABLE_NAME_MAX + 1];  /* empty: all */
+    struct scenario_texts tables;    /* none: all */
     uint64_t from;                   /* the bit of the only Region whose writes count; 0: all */
     uint8_t units;                   /* enum scenario_units */
-    struct scenario_expect limits[SCENARIO_METRIC_COUNT];
-    struct phrase limit_texts[SCENARIO_METRIC_COUNT]; /* by metric */
+    struct arena arena;              /* of the tables and the thresholds' texts */
+    struct scenario_expect limits[SCENARIO_EXPECTS_MAX];
     uint32_t limit_count;
     bool asks_routed;
     char title[OVERVIEW_TITLE_MAX + 1];

@@ -365,8 +365,8 @@ void live_report_item(struct live_report_job *job)
     json_t *writes =
         writes_json(&history, (uint32_t)numbers_since(job->writes_max, history.count), gaps);
     add_gaps(&history, regions, job->writes_max, gaps);
-    text_json_take(json_pack("{s:s, s:O, s:o, s:o, s:o, s:o, s:o, s:o}", "table", job->table, "key",
-                             job->lookup->key, "key_names", key_names, "regions", regions,
+    text_json_take(json_pack("{s:s, s:O, s:o, s:o, s:o, s:o, s:o, s:o}", "table", job->tables.at[0],
+                             "key", job->lookup->key, "key_names", key_names, "regions", regions,
                              "differing", differing_json(regions), "writes", writes, "strays",
                              strays_json(job->lookup->strays, job->writes_max), "gaps", gaps),
                    JSON_COMPACT, &job->answer);

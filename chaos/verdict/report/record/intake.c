@@ -158,7 +158,8 @@ static void start(struct intake *intake)
         .sampler = &intake->sampler,
         .units_by_trace = evidence->scenario->workload.units == SCENARIO_UNITS_TRACE};
     add_regions(&intake->builder, &evidence->scenario->cluster);
-    if (evidence->tally.table_count > 0 && (!evidence->ongoing || evidence->only_table != NULL))
+    if (evidence->tally.table_count > 0 &&
+        (!evidence->ongoing || evidence->only_table != NULL || evidence->tally.table_count > 1))
         start_all_tables(intake);
 }
 

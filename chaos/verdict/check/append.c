@@ -258,10 +258,10 @@ void check_append(const struct history *history, const struct append_options *op
     }
     verdict_figure(ret, "items", judge.judged);
     verdict_figure(ret, "appended", judge.appended);
-    verdict_figure(ret, "lost", judge.lost);
+    verdict_set(ret, COUNT_LOST, judge.lost);
     verdict_figure(ret, "forked", judge.forked);
     verdict_figure(ret, "duplicated", judge.duplicated);
-    verdict_figure(ret, "phantoms", judge.phantoms);
+    verdict_set(ret, COUNT_PHANTOMS, judge.phantoms);
     verdict_conclude(ret, history);
     free(judge.seen);
     free(judge.stamp);

@@ -364,9 +364,9 @@ void check_chain(const struct history *history, const struct chain_options *opti
         late += forks.at[i].late;
     verdict_figure(ret, "operations", operations);
     verdict_figure(ret, "segments", judge.segments);
-    verdict_figure(ret, "forks", forks.count - late);
+    verdict_set(ret, COUNT_FORKS, forks.count - late);
     verdict_figure(ret, "late", late);
-    verdict_figure(ret, "unjudged", options->eventual ? unjudged : 0);
+    verdict_set(ret, COUNT_UNJUDGED, options->eventual ? unjudged : 0);
     verdict_figure(ret, "wrong_items", judge.wrong_items);
     verdict_conclude(ret, history);
     if (ret_forks)

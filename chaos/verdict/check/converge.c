@@ -217,11 +217,11 @@ void check_converge(const struct history *history, const struct converge_options
         verdict_worsen(ret, VERDICT_UNKNOWN, "no region was scanned");
     verdict_figure(ret, "regions", options->scan_count);
     verdict_figure(ret, "items", judge.counts.items);
-    verdict_figure(ret, "different", judge.counts.different);
-    verdict_figure(ret, "zombies", judge.counts.zombies);
+    verdict_set(ret, COUNT_DIFFERENT, judge.counts.different);
+    verdict_set(ret, COUNT_ZOMBIES, judge.counts.zombies);
     verdict_figure(ret, "vanished", judge.counts.vanished);
     verdict_figure(ret, "changed", judge.counts.changed);
-    verdict_figure(ret, "phantoms", judge.phantoms);
+    verdict_set(ret, COUNT_PHANTOMS, judge.phantoms);
     verdict_conclude(ret, history);
     writers_deinit(&judge.writers);
 }

@@ -245,6 +245,6 @@ void check_counter(const struct history *history, const struct counter_options *
     verdict_figure(ret, "duplicates", judge.duplicates);
     verdict_figure(ret, "final_min", judge.final_min);
     verdict_figure(ret, "final_max", judge.final_max);
-    verdict_figure(ret, "lost", judge.lost);
+    verdict_set(ret, COUNT_LOST, judge.lost);
     verdict_conclude(ret, history);
 }

@@ -240,7 +240,7 @@ void check_ledgers(const struct history *history, const struct ledgers_options *
     struct chain_forks forks cleanup(chain_forks_deinit);
     struct verdict chain;
     check_chain(history, &chain_options, &forks, &chain);
-    uint64_t unjudged = verdict_get(&chain, "unjudged");
+    uint64_t unjudged = verdict_get(&chain, COUNT_UNJUDGED);
     verdict_init(ret);
     if (chain.kind != VERDICT_OK)
         verdict_worsen(ret, VERDICT_UNKNOWN, "the chains are wrong, so the ledgers prove nothing");
@@ -254,13 +254,13 @@ void check_ledgers(const struct history *history, const struct ledgers_options *
     for (uint32_t i = 0; i < forks.count; i++)
         judge_fork(&judge, &forks.at[i]);
     verdict_figure(ret, "rows", options->row_count);
-    verdict_figure(ret, "pairs", judge.pairs);
-    verdict_figure(ret, "forks", forks.count);
+    verdict_set(ret, COUNT_PAIRS, judge.pairs);
+    verdict_set(ret, COUNT_FORKS, forks.count);
     verdict_figure(ret, "missing", judge.missing);
     verdict_figure(ret, "excused", judge.excused);
     verdict_figure(ret, "false_rows", judge.false_rows);
-    verdict_figure(ret, "unjudged", judge.unjudged);
-    verdict_figure(ret, "open", judge.open + unjudged);
+    verdict_set(ret, COUNT_UNJUDGED, judge.unjudged);
+    verdict_set(ret, COUNT_OPEN, judge.open + unjudged);
     verdict_conclude(ret, history);
     lineage_deinit(&judge.lineage);
 }

@@ -314,12 +314,12 @@ static void conclude(struct judge *judge)
                        judge->unjudged, judge->unjudged == 1 ? " is" : "s are");
     verdict_figure(verdict, "acked", judge->acked);
     verdict_figure(verdict, "info", judge->info);
-    verdict_figure(verdict, "rpo_count", count[RPO_UNREPLICATED]);
-    verdict_figure(verdict, "rpo_ns", rpo_ns);
-    verdict_figure(verdict, "rpo_bytes", bytes);
-    verdict_figure(verdict, "lost_lww", count[RPO_LWW]);
-    verdict_figure(verdict, "lost_other", count[RPO_OTHER]);
-    verdict_figure(verdict, "unjudged", judge->unjudged);
+    verdict_set(verdict, COUNT_RPO_COUNT, count[RPO_UNREPLICATED]);
+    verdict_set(verdict, COUNT_RPO_NS, rpo_ns);
+    verdict_set(verdict, COUNT_RPO_BYTES, bytes);
+    verdict_set(verdict, COUNT_LOST_LWW, count[RPO_LWW]);
+    verdict_set(verdict, COUNT_LOST_OTHER, count[RPO_OTHER]);
+    verdict_set(verdict, COUNT_UNJUDGED, judge->unjudged);
     verdict_conclude(verdict, judge->history);
 }
 

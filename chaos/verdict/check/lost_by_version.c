@@ -444,16 +444,16 @@ static void conclude(const struct tracing *tracing, struct missing_writes *losse
         verdict_worsen(verdict, VERDICT_WRONG,
                        "%" PRIu64 " write%s got the version of another write of the same item",
                        twice, plural(twice));
-    verdict_figure(verdict, "rpo_count", sums.rpo);
-    verdict_figure(verdict, "rpo_items", sums.items);
-    verdict_figure(verdict, "rpo_ns", sums.oldest_ns);
-    verdict_figure(verdict, "rpo_bytes", sums.bytes);
-    verdict_figure(verdict, "lost_lww", sums.overwritten);
-    verdict_figure(verdict, "lost_other", sums.unexplained);
-    verdict_figure(verdict, "unjudged", sums.doubtful_rpo + twice);
-    verdict_figure(verdict, "unjudged_lww", sums.doubtful_overwritten);
-    verdict_figure(verdict, "unjudged_items", sums.unread);
-    verdict_figure(verdict, "repeated_writes", tracing->calls.repeated);
+    verdict_set(verdict, COUNT_RPO_COUNT, sums.rpo);
+    verdict_set(verdict, COUNT_RPO_ITEMS, sums.items);
+    verdict_set(verdict, COUNT_RPO_NS, sums.oldest_ns);
+    verdict_set(verdict, COUNT_RPO_BYTES, sums.bytes);
+    verdict_set(verdict, COUNT_LOST_LWW, sums.overwritten);
+    verdict_set(verdict, COUNT_LOST_OTHER, sums.unexplained);
+    verdict_set(verdict, COUNT_UNJUDGED, sums.doubtful_rpo + twice);
+    verdict_set(verdict, COUNT_UNJUDGED_LWW, sums.doubtful_overwritten);
+    verdict_set(verdict, COUNT_UNJUDGED_ITEMS, sums.unread);
+    verdict_set(verdict, COUNT_REPEATED_WRITES, tracing->calls.repeated);
     verdict_conclude(verdict, tracing->history);
 }
 

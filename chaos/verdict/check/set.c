@@ -239,13 +239,13 @@ static void figures(struct judge *judge)
     verdict_figure(verdict, "elements", judge->inserted);
     verdict_figure(verdict, "scans", judge->scans);
     verdict_figure(verdict, "stable", judge->stable);
-    verdict_figure(verdict, "lost", judge->lost);
+    verdict_set(verdict, COUNT_LOST, judge->lost);
     verdict_figure(verdict, "lost_info", judge->lost_info);
     verdict_figure(verdict, "never_read", judge->never_read);
     verdict_figure(verdict, "unsettled", judge->unsettled);
     verdict_figure(verdict, "stale", judge->stale);
     verdict_figure(verdict, "duplicated", judge->duplicated);
-    verdict_figure(verdict, "phantoms", judge->phantoms);
+    verdict_set(verdict, COUNT_PHANTOMS, judge->phantoms);
     numbers_sort(judge->stable_ns, judge->stable);
     numbers_sort(judge->lost_ns, judge->lost);
     for (int i = 0; i < 5; i++)

@@ -343,7 +343,7 @@ static void conclude(struct judge *judge, const struct staleness_table *table)
     verdict_figure(verdict, "max_ns", max_ns);
     verdict_figure(verdict, "age_max_ns", age_ns);
     verdict_figure(verdict, "max_k", max_k);
-    verdict_figure(verdict, "unjudged", judge->unjudged);
+    verdict_set(verdict, COUNT_UNJUDGED, judge->unjudged);
     verdict_conclude(verdict, judge->lineage.history);
 }
 

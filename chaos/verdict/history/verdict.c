@@ -36,12 +36,20 @@ const char *verdict_text(enum verdict_kind kind)
     return texts[kind];
 }
 
-uint64_t verdict_get(const struct verdict *verdict, const char *name)
+#define NAME(name, text) text,
+static const char *const count_names[] = {VERDICT_COUNTS(NAME)};
+
+uint64_t verdict_get(const struct verdict *verdict, enum verdict_count count)
 {
     for (uint32_t i = 0; i < verdict->figure_count; i++)
-        if (strcmp(verdict->figures[i].name, name) == 0)
+        if (strcmp(verdict->figures[i].name, count_names[count]) == 0)
             return verdict->figures[i].value;
     return UINT64_MAX;
+}
+
+void verdict_set(struct verdict *verdict, enum verdict_count count, uint64_t value)
+{
+    verdict_figure(verdict, count_names[count], value);
 }
 
 void verdict_figure(struct verdict *verdict, const char *name, uint64_t value)

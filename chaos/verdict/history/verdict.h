@@ -26,6 +26,31 @@ struct verdict_figure {
     uint64_t value;
 };
 
+/* The figures from which the judge measures. They have enumerators, because a mistyped name would
+ * read as "not counted". Other figures are only shown. */
+#define VERDICT_COUNTS(X)                                                                          \
+    X(RPO_COUNT, "rpo_count")                                                                      \
+    X(RPO_ITEMS, "rpo_items")                                                                      \
+    X(RPO_NS, "rpo_ns")                                                                            \
+    X(RPO_BYTES, "rpo_bytes")                                                                      \
+    X(LOST, "lost")                                                                                \
+    X(LOST_LWW, "lost_lww")                                                                        \
+    X(LOST_OTHER, "lost_other")                                                                    \
+    X(REPEATED_WRITES, "repeated_writes")                                                          \
+    X(UNJUDGED, "unjudged")                                                                        \
+    X(UNJUDGED_LWW, "unjudged_lww")                                                                \
+    X(UNJUDGED_ITEMS, "unjudged_items")                                                            \
+    X(PHANTOMS, "phantoms")                                                                        \
+    X(DIFFERENT, "different")                                                                      \
+    X(ZOMBIES, "zombies")                                                                          \
+    X(PAIRS, "pairs")                                                                              \
+    X(FORKS, "forks")                                                                              \
+    X(OPEN, "open")                                                                                \
+    X(LEFT_OUT, "left_out")
+
+#define VERDICT_ENUMERATOR(name, text) COUNT_##name,
+enum verdict_count { VERDICT_COUNTS(VERDICT_ENUMERATOR) };
+
 /* One more thing that is wrong, as the verdict's own text and operations say the first. */
 struct verdict_finding {
     struct buf text;
@@ -50,11 +75,12 @@ void verdict_init(struct verdict *verdict);
 void verdict_deinit(struct verdict *verdict);
 const char *verdict_text(enum verdict_kind kind); /* "ok", "unknown", "wrong" */
 
-/* The figure's value; UINT64_MAX if there is none of that name. */
-uint64_t verdict_get(const struct verdict *verdict, const char *name);
+/* UINT64_MAX: the checker has no such count. */
+uint64_t verdict_get(const struct verdict *verdict, enum verdict_count count);
 
 /* For checkers. They initialise the verdict that they are given. */
 void verdict_figure(struct verdict *verdict, const char *name, uint64_t value);
+void verdict_set(struct verdict *verdict, enum verdict_count count, uint64_t value);
 /* Makes it worse and gives the reason. If it is as bad already, the first reason stays; what else
  * is WRONG is kept beside it, up to VERDICT_MORE_MAX. Returns whether the caller's reason was kept,
  * so that it may name its operations. */

@@ -83,7 +83,7 @@ static void count_recalled(const struct outcome *outcome, struct write_counts *t
 void accounting_fill(struct outcome *outcome)
 {
     struct accounting *accounting = &outcome->accounting;
-    bool by_version = outcome->versions != NULL && measure_check(outcome, "rpo") != NULL;
+    bool by_version = outcome->versions != NULL && measure_check(outcome, CHECKER_RPO) != NULL;
     *accounting = (struct accounting){.count = by_version ? outcome->versions->name_count : 1};
     accounting->tables = arena_array(&outcome->arena, struct write_counts, accounting->count);
     if (by_version) {

@@ -300,9 +300,10 @@ static void account_without_table(struct books *books, uint64_t count)
     bool stranded = false;
     for (uint32_t i = 0; i < evidence->table_count; i++)
         stranded |= evidence->tables[i].stranded_count > 0;
-    bool held = !evidence->unsettled && !stranded &&
-                (measure_lost(outcome) == 0 ||
-                 evidence->region_rpo_count == measure_figure(outcome, "rpo", "rpo_count"));
+    bool held =
+        !evidence->unsettled && !stranded &&
+        (measure_lost(outcome) == 0 ||
+         evidence->region_rpo_count == measure_figure(outcome, CHECKER_RPO, COUNT_RPO_COUNT));
     bool settled =
         has_complete_ledger(evidence) && !books->unnamed_loser && evidence->converged_ns != 0;
     if (!held)

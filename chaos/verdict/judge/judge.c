@@ -16,8 +16,6 @@
 /* What the search of linear.c does in a second, about. */
 #define STEPS_A_SECOND UINT64_C(10000000)
 
-enum { CHECKS_MAX = 16 };
-
 struct judge {
     struct outcome *outcome;
     bool strong;
@@ -32,12 +30,14 @@ static uint64_t now(const struct judge *judge)
     return judge->now_ns == NULL ? 0 : judge->now_ns();
 }
 
-static struct verdict *begin(struct judge *judge, const char *name)
+static struct verdict *begin(struct judge *judge, enum checker checker)
 {
+#define NAME(name, text) [CHECKER_##name] = text,
+    static const char *const names[] = {OUTCOME_CHECKERS(NAME)};
     struct outcome *outcome = judge->outcome;
-    check(outcome->check_count < CHECKS_MAX);
+    check(outcome->check_count < CHECKER_COUNT);
     struct outcome_check *next = &outcome->checks[outcome->check_count++];
-    *next = (struct outcome_check){.name = name};
+    *next = (struct outcome_check){checker, .name = names[checker]};
     judge->began_ns = now(judge);
     return &next->verdict;
 }
@@ -68,7 +68,7 @@ static void search(const struct outcome *outcome, bool weak_reads, struct verdic
 
 static void judge_search(struct judge *judge)
 {
-    search(judge->outcome, false, begin(judge, "register"));
+    search(judge->outcome, false, begin(judge, CHECKER_REGISTER));
     end(judge);
 }
 
@@ -78,7 +78,7 @@ static void judge_chain(struct judge *judge)
     struct outcome *outcome = judge->outcome;
     bool erases = outcome->scenario->workload.mix.erase > 0;
     const struct chain_options options = {.eventual = !judge->strong};
-    struct verdict *verdict = begin(judge, "chain");
+    struct verdict *verdict = begin(judge, CHECKER_CHAIN);
     check_chain(&outcome->history, &options, &outcome->forks, verdict);
     end(judge);
     if (verdict->kind == VERDICT_UNKNOWN && judge->strong && erases)
@@ -104,23 +104,23 @@ static void judge_workload(struct judge *judge)
         return;
     case SCENARIO_COUNTER:
         check_counter(history, &(struct counter_options){.eventual = !judge->strong},
-                      begin(judge, "counter"));
+                      begin(judge, CHECKER_COUNTER));
         end(judge);
         return;
     case SCENARIO_APPEND:
         check_append(history, &(struct append_options){.eventual = !judge->strong},
-                     begin(judge, "append"));
+                     begin(judge, CHECKER_APPEND));
         end(judge);
         return;
     case SCENARIO_SET:
         check_set(history,
                   &(struct set_options){.linearizable = judge->strong,
                                         .allow_lost = measure_lost(outcome) != 0},
-                  begin(judge, "set"));
+                  begin(judge, CHECKER_SET));
         end(judge);
         return;
     case SCENARIO_EXEC:
-        judge_journal(outcome, begin(judge, "journal"));
+        judge_journal(outcome, begin(judge, CHECKER_JOURNAL));
         end(judge);
         return;
     case SCENARIO_YCSB_A:
@@ -138,7 +138,7 @@ static void judge_fates(struct judge *judge)
     const struct evidence *evidence = outcome->evidence;
     if (evidence->gone_regions == 0 && evidence->table_count == 0 && evidence->tables_unmet == NULL)
         return;
-    judge_tables(outcome, begin(judge, "tables"));
+    judge_tables(outcome, begin(judge, CHECKER_TABLES));
     end(judge);
 }
 
@@ -154,11 +154,11 @@ static bool has_values(const struct outcome *outcome) /* that are unique and nam
 static void judge_recount(struct judge *judge, const struct rpo_options *options)
 {
     const struct outcome *outcome = judge->outcome;
-    const struct outcome_check *rpo = measure_check(outcome, "rpo");
+    const struct outcome_check *rpo = measure_check(outcome, CHECKER_RPO);
     uint64_t own = outcome->evidence->region_rpo_count, open = outcome->missing.replaced_by_twins;
     if (own == UINT64_MAX || rpo == NULL || rpo->verdict.kind != VERDICT_OK)
         return;
-    uint64_t count = verdict_get(&rpo->verdict, "rpo_count");
+    uint64_t count = verdict_get(&rpo->verdict, COUNT_RPO_COUNT);
     /* Any Region may have forwarded an unanswered write to the one that was lost. */
     bool forwards = options->death_count > 0 && (history_has_forwards(&outcome->history) ||
                                                  measure_home_writes(outcome, HOME_FORWARDED) > 0);
@@ -167,7 +167,7 @@ static void judge_recount(struct judge *judge, const struct rpo_options *options
         uint8_t writer = forwards ? options->deaths[0].region : op->region;
         open += op->outcome == HISTORY_INFO && rpo_was_lost_since(options, writer, op->invoke_ns);
     }
-    struct verdict *verdict = begin(judge, "recount");
+    struct verdict *verdict = begin(judge, CHECKER_RECOUNT);
     verdict_init(verdict);
     verdict_figure(verdict, "regions_count", own);
     verdict_figure(verdict, "clients_count", count);
@@ -209,7 +209,8 @@ static void judge_losses(struct judge *judge)
         options.row_count = evidence->ledger_count;
         options.strong = judge->strong;
         options.all_gone = measure_all_gone(outcome);
-        check_lost_by_value(&outcome->history, &options, &outcome->losses, begin(judge, "rpo"));
+        check_lost_by_value(&outcome->history, &options, &outcome->losses,
+                            begin(judge, CHECKER_RPO));
         end(judge);
         judge_recount(judge, &options);
         part_forks(outcome);
@@ -218,12 +219,12 @@ static void judge_losses(struct judge *judge)
         const struct ledgers_options options = {.rows = evidence->ledger,
                                                 .row_count = evidence->ledger_count,
                                                 .dead_regions = measure_lost(outcome)};
-        check_ledgers(&outcome->history, &options, begin(judge, "ledgers"));
+        check_ledgers(&outcome->history, &options, begin(judge, CHECKER_LEDGERS));
         end(judge);
     }
 }
 
-static bool try_check(struct judge *judge, const char *name,
+static bool try_check(struct judge *judge, enum checker name,
                       bool (*checker)(struct outcome *outcome, struct verdict *ret))
 {
     bool judged = checker(judge->outcome, begin(judge, name));
@@ -237,15 +238,15 @@ static bool try_check(struct judge *judge, const char *name,
 static void judge_program(struct judge *judge)
 {
     struct outcome *outcome = judge->outcome;
-    if (!try_check(judge, "rpo", judge_program_losses))
+    if (!try_check(judge, CHECKER_RPO, judge_program_losses))
         return;
     if (judge_program_saw_all(outcome)) {
         const struct rpo_options options = measure_deaths(outcome, &outcome->arena);
         judge_recount(judge, &options);
     }
-    (void)try_check(judge, "chain", judge_program_order);
-    (void)try_check(judge, "ledgers", judge_program_ledger);
-    (void)try_check(judge, "staleness", judge_program_reads);
+    (void)try_check(judge, CHECKER_CHAIN, judge_program_order);
+    (void)try_check(judge, CHECKER_LEDGERS, judge_program_ledger);
+    (void)try_check(judge, CHECKER_STALENESS, judge_program_reads);
 }
 
 static void judge_copies(struct judge *judge)
@@ -269,7 +270,7 @@ static void judge_copies(struct judge *judge)
                                              .rescan_count = evidence->rescan_count};
     /* Only the values of built-in workloads are looked up in the history. */
     check_converge(evidence->has_journal ? &(struct history){0} : &outcome->history, &options,
-                   begin(judge, "converge"));
+                   begin(judge, CHECKER_CONVERGE));
     end(judge);
 }
 
@@ -279,7 +280,8 @@ static void judge_reads(struct judge *judge)
     const struct staleness_options options = {.strong_fresh = judge->strong};
     if (!has_values(outcome))
         return;
-    check_staleness(&outcome->history, &options, &outcome->staleness, begin(judge, "staleness"));
+    check_staleness(&outcome->history, &options, &outcome->staleness,
+                    begin(judge, CHECKER_STALENESS));
     end(judge);
 }
 
@@ -289,18 +291,18 @@ static void judge_reads(struct judge *judge)
  * UNKNOWN: nobody can tell. */
 static enum verdict_kind order_of(const struct outcome *outcome)
 {
-    const char *name = measure_order_check(outcome->scenario);
+    enum checker checker = measure_order_check(outcome->scenario);
     const struct history *history = &outcome->history;
     struct verdict verdict;
-    if (name == NULL)
+    if (checker == CHECKER_NONE)
         return VERDICT_UNKNOWN;
-    if (strcmp(name, "register") == 0)
+    if (checker == CHECKER_REGISTER)
         search(outcome, true, &verdict);
-    else if (strcmp(name, "chain") == 0)
+    else if (checker == CHECKER_CHAIN)
         check_chain(history, &(struct chain_options){.weak_reads = true}, NULL, &verdict);
-    else if (strcmp(name, "counter") == 0)
+    else if (checker == CHECKER_COUNTER)
         check_counter(history, &(struct counter_options){0}, &verdict);
-    else if (strcmp(name, "append") == 0)
+    else if (checker == CHECKER_APPEND)
         check_append(history, &(struct append_options){.weak_reads = true}, &verdict);
     else
         check_set(history, &(struct set_options){.linearizable = true}, &verdict);
@@ -372,7 +374,7 @@ const struct outcome_check *judge_first_check(const struct outcome *outcome, enu
 
 const struct outcome_check *judge_disagreement(const struct outcome *outcome)
 {
-    const struct outcome_check *found = measure_check(outcome, "recount");
+    const struct outcome_check *found = measure_check(outcome, CHECKER_RECOUNT);
     return outcome->evidence->has_journal && found != NULL && found->verdict.kind == VERDICT_WRONG
                ? found
                : NULL;
@@ -428,15 +430,15 @@ void outcome_judge(const struct evidence *evidence, uint64_t (*now_ns)(void), st
     struct judge judge = {.outcome = outcome,
                           .strong = outcome->scenario->cluster.mode == SCENARIO_STRONG,
                           .now_ns = now_ns};
-    outcome->checks = arena_array(&outcome->arena, struct outcome_check, CHECKS_MAX);
-    (void)try_check(&judge, "owners", judge_owners);
+    outcome->checks = arena_array(&outcome->arena, struct outcome_check, CHECKER_COUNT);
+    (void)try_check(&judge, CHECKER_OWNERS, judge_owners);
     judge_fates(&judge);
     judge_workload(&judge);
     judge_losses(&judge);
     judge_program(&judge);
     judge_copies(&judge);
     judge_reads(&judge);
-    (void)try_check(&judge, "homes", judge_homes);
+    (void)try_check(&judge, CHECKER_HOMES, judge_homes);
     judge_gaps(outcome);
     accounting_fill(outcome);
     measure_tables(outcome);

@@ -92,7 +92,7 @@ bool judge_program_saw_all(const struct outcome *outcome)
             return false;
     return !outcome->versions->keys_unknown && !evidence->unsettled &&
            !evidence_has_event(evidence, EVIDENCE_UNREADABLE) &&
-           measure_figure(outcome, "rpo", "unjudged") == 0;
+           measure_figure(outcome, CHECKER_RPO, COUNT_UNJUDGED) == 0;
 }
 
 /* ---- Order and age of reads ---- */
@@ -188,6 +188,6 @@ bool judge_program_ledger(struct outcome *outcome, struct verdict *ret)
     excerpt_init(&excerpt, &outcome->history, chosen, EXCERPT_READS);
     check_ledgers(&excerpt.history, &options, ret);
     excerpt_translate(&excerpt, ret);
-    verdict_figure(ret, "left_out", left_out);
+    verdict_set(ret, COUNT_LEFT_OUT, left_out);
     return true;
 }

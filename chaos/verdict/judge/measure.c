@@ -23,18 +23,19 @@ struct tally {
     uint64_t timed;          /* the latencies that were listed */
 };
 
-const struct outcome_check *measure_check(const struct outcome *outcome, const char *name)
+const struct outcome_check *measure_check(const struct outcome *outcome, enum checker checker)
 {
     for (uint32_t i = 0; i < outcome->check_count; i++)
-        if (strcmp(outcome->checks[i].name, name) == 0)
+        if (outcome->checks[i].checker == checker)
             return &outcome->checks[i];
     return NULL;
 }
 
-uint64_t measure_figure(const struct outcome *outcome, const char *check, const char *name)
+uint64_t measure_figure(const struct outcome *outcome, enum checker checker,
+                        enum verdict_count count)
 {
-    const struct outcome_check *found = measure_check(outcome, check);
-    return found == NULL ? UINT64_MAX : verdict_get(&found->verdict, name);
+    const struct outcome_check *found = measure_check(outcome, checker);
+    return found == NULL ? UINT64_MAX : verdict_get(&found->verdict, count);
 }
 
 /* ---- Rates and latencies ---- */

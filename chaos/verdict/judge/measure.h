@@ -59,12 +59,13 @@ struct rpo_options measure_deaths(const struct outcome *outcome, struct arena *a
 /* No Region had a table any more in the end, so everything is lost. Never true where
  * outcome->tables tells of each table by itself. */
 bool measure_all_gone(const struct outcome *outcome);
-/* The check of that name, or NULL. */
-const struct outcome_check *measure_check(const struct outcome *outcome, const char *name);
+/* NULL: that checker has not run. */
+const struct outcome_check *measure_check(const struct outcome *outcome, enum checker checker);
 /* A figure of that check; UINT64_MAX: there is no such check or figure. */
-uint64_t measure_figure(const struct outcome *outcome, const char *check, const char *name);
-/* The checker that tells whether the workload's history is linearizable; NULL: none can. */
-const char *measure_order_check(const struct scenario *scenario);
+uint64_t measure_figure(const struct outcome *outcome, enum checker checker,
+                        enum verdict_count count);
+/* The checker that tells whether the workload's history is linearizable, if any can. */
+enum checker measure_order_check(const struct scenario *scenario);
 /* Whether the expectation is only about time. So is the exit code of a program that the run had to
  * end, as its phases were too short. */
 bool measure_is_timing(const struct outcome *outcome, const struct scenario_expect *expect);

@@ -12,22 +12,23 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-static bool figure(const struct outcome *outcome, const char *check, const char *name, double *ret)
+static bool figure(const struct outcome *outcome, enum checker checker, enum verdict_count count,
+                   double *ret)
 {
-    uint64_t value = measure_figure(outcome, check, name);
+    uint64_t value = measure_figure(outcome, checker, count);
     if (value == UINT64_MAX)
         return false;
     *ret = (double)value;
     return true;
 }
 
-/* Makes a range of a checker's count. Its figure `doubtful`, if it has one, may add to the count.
- */
-static struct range with_doubtful(const struct outcome *outcome, double count, const char *check,
-                                  const char *doubtful)
+/* Makes a range of a checker's count, to which its count `doubtful` may add. If the checker has not
+ * said how many are in doubt, there is no upper bound. */
+static struct range with_doubtful(const struct outcome *outcome, double count, enum checker checker,
+                                  enum verdict_count doubtful)
 {
-    double more = 0;
-    (void)figure(outcome, check, doubtful, &more);
+    double more = INFINITY;
+    (void)figure(outcome, checker, doubtful, &more);
     return range_between(count, count + more,
                          outcome->missing.maybe_read > 0 ? RANGE_MAYBE_READ
                                                          : RANGE_WRITES_IN_DOUBT);
@@ -38,17 +39,17 @@ static struct range exact_if(bool known, double value)
     return known ? range_exact(value) : range_unknown(RANGE_NOTHING_TO_MEASURE);
 }
 
-const char *measure_order_check(const struct scenario *scenario)
+enum checker measure_order_check(const struct scenario *scenario)
 {
-    static const char *const checks[SCENARIO_WORKLOAD_COUNT] = {[SCENARIO_EXEC] = "chain",
-                                                                [SCENARIO_CAS_REGISTER] =
-                                                                    "register",
-                                                                [SCENARIO_COUNTER] = "counter",
-                                                                [SCENARIO_APPEND] = "append",
-                                                                [SCENARIO_SET] = "set"};
+    static const enum checker checks[SCENARIO_WORKLOAD_COUNT] = {
+        [SCENARIO_EXEC] = CHECKER_CHAIN,
+        [SCENARIO_CAS_REGISTER] = CHECKER_REGISTER,
+        [SCENARIO_COUNTER] = CHECKER_COUNTER,
+        [SCENARIO_APPEND] = CHECKER_APPEND,
+        [SCENARIO_SET] = CHECKER_SET};
     uint8_t kind = scenario->workload.kind;
     if (kind == SCENARIO_SWAP_REGISTER || kind == SCENARIO_LWW_CONFLICT)
-        return scenario->workload.mix.erase > 0 ? "register" : "chain";
+        return scenario->workload.mix.erase > 0 ? CHECKER_REGISTER : CHECKER_CHAIN;
     return checks[kind];
 }
 
@@ -112,8 +113,8 @@ struct rpo_options measure_deaths(const struct outcome *outcome, struct arena *a
 
 struct range measure_of_linearizable(const struct outcome *outcome)
 {
-    const char *name = measure_order_check(outcome->scenario);
-    const struct outcome_check *found = name == NULL ? NULL : measure_check(outcome, name);
+    const struct outcome_check *found =
+        measure_check(outcome, measure_order_check(outcome->scenario));
     if (outcome->scenario->cluster.mode != SCENARIO_STRONG && !outcome_is_program(outcome))
         return outcome->weak_order;
     if (found == NULL && outcome->evidence->has_journal)
@@ -139,13 +140,13 @@ struct range measure_of_phantoms(const struct outcome *outcome)
 {
     double of_items, all = 0;
     bool known = false;
-    static const char *const names[] = {"converge", "set", "append"};
+    static const enum checker names[] = {CHECKER_CONVERGE, CHECKER_SET, CHECKER_APPEND};
     for (size_t i = 0; i < array_len(names); i++)
-        if (figure(outcome, names[i], "phantoms", &of_items)) {
+        if (figure(outcome, names[i], COUNT_PHANTOMS, &of_items)) {
             all += of_items;
             known = true;
         }
-    if (measure_check(outcome, "chain") != NULL && !outcome->evidence->has_journal) {
+    if (measure_check(outcome, CHECKER_CHAIN) != NULL && !outcome->evidence->has_journal) {
         struct lineage lineage cleanup(lineage_deinit);
         lineage_init(&lineage, &outcome->history);
         for (uint32_t i = 0; i < lineage.items.count; i++)
@@ -201,19 +202,22 @@ static struct range rpo_without_checker(const struct outcome *outcome, enum scen
 struct range measure_of_rpo(const struct outcome *outcome, const struct scenario_expect *expect)
 {
     enum scenario_metric metric = expect->metric;
-    const char *name = metric == METRIC_RPO_TIME ? "rpo_ns" : scenario_metric_name(metric);
+    enum verdict_count name = metric == METRIC_RPO_TIME    ? COUNT_RPO_NS
+                              : metric == METRIC_RPO_BYTES ? COUNT_RPO_BYTES
+                              : metric == METRIC_RPO_ITEMS ? COUNT_RPO_ITEMS
+                                                           : COUNT_RPO_COUNT;
     double value;
     if (!measure_any_write(outcome))
         return range_unknown(RANGE_NOTHING_TO_MEASURE);
-    if (!figure(outcome, "rpo", name, &value))
+    if (!figure(outcome, CHECKER_RPO, name, &value))
         return rpo_without_checker(outcome, metric);
     for (uint32_t i = 0; i < outcome->recalled_count && metric != METRIC_RPO_ITEMS; i++)
         value = metric == METRIC_RPO_TIME
                     ? fmax(value, (double)outcome->recalled[i].age_ns)
                     : value + (metric == METRIC_RPO_BYTES ? outcome->recalled[i].bytes : 1);
-    struct range range = with_doubtful(outcome, value, "rpo", "unjudged");
+    struct range range = with_doubtful(outcome, value, CHECKER_RPO, COUNT_UNJUDGED);
     if (metric == METRIC_RPO_ITEMS)
-        return range_sum(range, with_doubtful(outcome, 0, "rpo", "unjudged_items"));
+        return range_sum(range, with_doubtful(outcome, 0, CHECKER_RPO, COUNT_UNJUDGED_ITEMS));
     if (metric != METRIC_RPO_COUNT && !range_is_exact(range))
         range.most = INFINITY; /* any doubtful write may be the oldest, or large */
     return range;
@@ -228,7 +232,7 @@ struct range measure_of_repeated_writes(const struct outcome *outcome)
 {
     const struct missing_writes *found = &outcome->missing;
     double count;
-    if (!measure_any_write(outcome) || !figure(outcome, "rpo", "repeated_writes", &count))
+    if (!measure_any_write(outcome) || !figure(outcome, CHECKER_RPO, COUNT_REPEATED_WRITES, &count))
         return range_unknown(RANGE_LOSSES_UNCOUNTED);
     return range_between(count, found->repeats_unknown ? INFINITY : count + found->perhaps_repeated,
                          RANGE_PERHAPS_REPEATED);
@@ -271,13 +275,13 @@ static struct range lost_additions(const struct outcome *outcome, double missing
     return gone.measured ? range_exact(fmax(0, missing - gone.least)) : gone;
 }
 
-static struct range missing_outside_rpo(const struct outcome *outcome, const char *doubtful)
+static struct range missing_outside_rpo(const struct outcome *outcome, enum verdict_count doubtful)
 {
     double overwritten, other;
-    if (!figure(outcome, "rpo", "lost_lww", &overwritten) ||
-        !figure(outcome, "rpo", "lost_other", &other))
+    if (!figure(outcome, CHECKER_RPO, COUNT_LOST_LWW, &overwritten) ||
+        !figure(outcome, CHECKER_RPO, COUNT_LOST_OTHER, &other))
         return range_unknown(RANGE_LOSSES_UNCOUNTED);
-    return with_doubtful(outcome, overwritten + other, "rpo", doubtful);
+    return with_doubtful(outcome, overwritten + other, CHECKER_RPO, doubtful);
 }
 
 /* Chains show them (of which the judge has left out what went down with a Region, as that is the
@@ -290,16 +294,19 @@ struct range measure_of_lost_updates(const struct outcome *outcome)
     if (!measure_any_write(outcome))
         return range_unknown(RANGE_NOTHING_TO_MEASURE);
     if (outcome_is_program(outcome))
-        return missing_outside_rpo(outcome, "unjudged_lww");
-    if (measure_check(outcome, "chain") != NULL || outcome->forks.count > 0)
-        return with_doubtful(outcome, outcome->forks.count, "chain", "unjudged");
-    bool looked = measure_check(outcome, "append") != NULL || measure_check(outcome, "set") != NULL;
+        return missing_outside_rpo(outcome, COUNT_UNJUDGED_LWW);
+    if (measure_check(outcome, CHECKER_CHAIN) != NULL)
+        return with_doubtful(outcome, outcome->forks.count, CHECKER_CHAIN, COUNT_UNJUDGED);
+    if (outcome->forks.count > 0)
+        return range_exact(outcome->forks.count);
+    bool looked = measure_check(outcome, CHECKER_APPEND) != NULL ||
+                  measure_check(outcome, CHECKER_SET) != NULL;
     if (outcome->scenario->cluster.mode == SCENARIO_STRONG &&
         measure_of_linearizable(outcome).least > 0)
-        return looked ? with_doubtful(outcome, 0, "rpo", "unjudged") : range_exact(0);
-    if (figure(outcome, "counter", "lost", &missing))
+        return looked ? with_doubtful(outcome, 0, CHECKER_RPO, COUNT_UNJUDGED) : range_exact(0);
+    if (figure(outcome, CHECKER_COUNTER, COUNT_LOST, &missing))
         return lost_additions(outcome, missing);
-    return looked ? missing_outside_rpo(outcome, "unjudged")
+    return looked ? missing_outside_rpo(outcome, COUNT_UNJUDGED)
                   : range_unknown(RANGE_LOSSES_UNCOUNTED);
 }
 
@@ -340,7 +347,7 @@ struct range measure_of_findings(const struct outcome *outcome,
                                  const struct scenario_expect *expect)
 {
     enum missing_finding_kind kind = kind_of(expect->metric);
-    if (measure_check(outcome, "rpo") == NULL || !measure_any_write(outcome))
+    if (measure_check(outcome, CHECKER_RPO) == NULL || !measure_any_write(outcome))
         return range_unknown(RANGE_LOSSES_UNCOUNTED);
     if (kind == MISSING_GRANTED_TWICE && outcome->versions != NULL &&
         (outcome->versions->conditions_unknown || outcome->missing.grants_unknown))
@@ -356,9 +363,11 @@ struct range measure_of_lost_other(const struct outcome *outcome)
 {
     bool strong = outcome->scenario->cluster.mode == SCENARIO_STRONG;
     double count;
-    if (measure_any_write(outcome) && (figure(outcome, "rpo", "lost_other", &count) ||
-                                       (strong && figure(outcome, "counter", "lost", &count))))
-        return with_doubtful(outcome, count, "rpo", "unjudged");
+    if (measure_any_write(outcome) && figure(outcome, CHECKER_RPO, COUNT_LOST_OTHER, &count))
+        return with_doubtful(outcome, count, CHECKER_RPO, COUNT_UNJUDGED);
+    if (measure_any_write(outcome) && strong &&
+        figure(outcome, CHECKER_COUNTER, COUNT_LOST, &count))
+        return range_exact(count);
     return range_unknown(RANGE_LOSSES_UNCOUNTED);
 }
 
@@ -377,7 +386,7 @@ bool measure_has_forced_split(const struct outcome *outcome)
 struct range measure_of_converged(const struct outcome *outcome)
 {
     double different = 0;
-    bool compared = figure(outcome, "converge", "different", &different);
+    bool compared = figure(outcome, CHECKER_CONVERGE, COUNT_DIFFERENT, &different);
     if (different == 0 && measure_has_forced_split(outcome))
         return range_unknown(RANGE_REPLICA_FORCED_OUT);
     return exact_if(compared, different == 0);
@@ -426,8 +435,8 @@ struct range measure_of_converge_time(const struct outcome *outcome)
 struct range measure_of_zombies(const struct outcome *outcome)
 {
     double count = 0;
-    bool counted =
-        outcome->evidence->rescan_count > 0 && figure(outcome, "converge", "zombies", &count);
+    bool counted = outcome->evidence->rescan_count > 0 &&
+                   figure(outcome, CHECKER_CONVERGE, COUNT_ZOMBIES, &count);
     return exact_if(counted && measure_any_write(outcome), count);
 }
 
@@ -435,14 +444,16 @@ struct range measure_of_zombies(const struct outcome *outcome)
  * that nothing wrong was found says nothing. */
 struct range measure_of_ledger_complete(const struct outcome *outcome)
 {
-    const struct outcome_check *found = measure_check(outcome, "ledgers");
+    const struct outcome_check *found = measure_check(outcome, CHECKER_LEDGERS);
     bool wrong = found != NULL && found->verdict.kind == VERDICT_WRONG;
     if (found == NULL || found->verdict.kind == VERDICT_UNKNOWN || !measure_any_write(outcome))
         return range_unknown(RANGE_NOTHING_TO_MEASURE);
-    uint64_t judged = verdict_get(&found->verdict, "pairs") + verdict_get(&found->verdict, "forks");
-    uint64_t open = verdict_get(&found->verdict, "unjudged") + verdict_get(&found->verdict, "open");
+    uint64_t judged =
+        verdict_get(&found->verdict, COUNT_PAIRS) + verdict_get(&found->verdict, COUNT_FORKS);
+    uint64_t open =
+        verdict_get(&found->verdict, COUNT_UNJUDGED) + verdict_get(&found->verdict, COUNT_OPEN);
     double left_out = 0; /* lost updates of a program that cannot test the ledger */
-    (void)figure(outcome, "ledgers", "left_out", &left_out);
+    (void)figure(outcome, CHECKER_LEDGERS, COUNT_LEFT_OUT, &left_out);
     return wrong || 2 * open + (uint64_t)left_out <= judged ? range_exact(!wrong)
                                                             : range_unknown(RANGE_PARTLY_MEASURED);
 }

@@ -72,7 +72,7 @@ struct range measure_of_table(const struct outcome *outcome, const char *name,
         return failover_of(&table->waits);
     if (!table->written)
         return range_unknown(RANGE_TABLE_UNWRITTEN);
-    if (measure_figure(outcome, "rpo", "rpo_count") == UINT64_MAX ||
+    if (measure_figure(outcome, CHECKER_RPO, COUNT_RPO_COUNT) == UINT64_MAX ||
         outcome->versions->named_twice > 0)
         return range_unknown(RANGE_LOSSES_UNCOUNTED);
     if (metric == METRIC_RPO_TIME) /* any doubtful write may be the oldest */

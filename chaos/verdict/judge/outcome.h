@@ -16,9 +16,29 @@
 #include "chaos/verdict/judge/evidence.h"
 #include "chaos/verdict/judge/user_figures.h"
 
+#define OUTCOME_CHECKERS(X)                                                                        \
+    X(OWNERS, "owners")                                                                            \
+    X(TABLES, "tables")                                                                            \
+    X(REGISTER, "register")                                                                        \
+    X(CHAIN, "chain")                                                                              \
+    X(COUNTER, "counter")                                                                          \
+    X(APPEND, "append")                                                                            \
+    X(SET, "set")                                                                                  \
+    X(JOURNAL, "journal")                                                                          \
+    X(RPO, "rpo")                                                                                  \
+    X(RECOUNT, "recount")                                                                          \
+    X(LEDGERS, "ledgers")                                                                          \
+    X(STALENESS, "staleness")                                                                      \
+    X(CONVERGE, "converge")                                                                        \
+    X(HOMES, "homes")
+
+#define OUTCOME_ENUMERATOR(name, text) CHECKER_##name,
+enum checker { CHECKER_NONE, OUTCOME_CHECKERS(OUTCOME_ENUMERATOR) CHECKER_COUNT };
+
 /* One checker's word. */
 struct outcome_check {
-    const char *name; /* "chain", "rpo", ...; constant */
+    enum checker checker;
+    const char *name; /* of the checker */
     struct verdict verdict;
     uint64_t took_ns;
 };

@@ -21,7 +21,7 @@ enum { VALUE_SHOWN_MAX = 100 }; /* bytes */
 
 bool report_has_lost(const struct outcome *outcome)
 {
-    if (!outcome_is_program(outcome) || measure_check(outcome, "rpo") == NULL)
+    if (!outcome_is_program(outcome) || measure_check(outcome, CHECKER_RPO) == NULL)
         return false;
     return outcome->missing.count > 0 || range_is_exact(measure(outcome, METRIC_MISSING));
 }

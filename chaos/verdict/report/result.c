@@ -348,11 +348,11 @@ static json_t *losses_of(const struct outcome *outcome)
     MEMBER("ns", "count?", known(outcome, METRIC_RPO_TIME),                                        \
            "Age of the oldest of them when its Region was lost")                                   \
     MEMBER("bytes", "count?", known(outcome, METRIC_RPO_BYTES), "Their size")                      \
-    MEMBER("lost_lww", "count?", measure_figure(outcome, "rpo", "lost_lww"),                       \
+    MEMBER("lost_lww", "count?", measure_figure(outcome, CHECKER_RPO, COUNT_LOST_LWW),             \
            "Acknowledged writes that a concurrent one overwrote")                                  \
     MEMBER("lost_other", "count?", known(outcome, METRIC_LOST_OTHER),                              \
            "Acknowledged writes that are missing without a reason")                                \
-    MEMBER("unjudged", "count?", measure_figure(outcome, "rpo", "unjudged"),                       \
+    MEMBER("unjudged", "count?", measure_figure(outcome, CHECKER_RPO, COUNT_UNJUDGED),             \
            "Acknowledged writes that nobody can tell of")                                          \
     MEMBER("count_by_regions", "count?", outcome->evidence->region_rpo_count,                      \
            "What the Regions themselves count as lost")                                            \
@@ -445,9 +445,10 @@ SHAPE(fork_members, FORK);
 #define LOST_UPDATES(MEMBER)                                                                       \
     MEMBER("count", "count?", measured ? (uint64_t)count.least : NONE,                             \
            "null: the workload cannot tell")                                                       \
-    MEMBER("late", "count?", measured &&measure_check(outcome, "chain") != NULL ? late : NONE,     \
+    MEMBER("late", "count?",                                                                       \
+           measured &&measure_check(outcome, CHECKER_CHAIN) != NULL ? late : NONE,                 \
            "Those of them that came too late to be seen")                                          \
-    MEMBER("unjudged", "count?", measure_figure(outcome, "chain", "unjudged"),                     \
+    MEMBER("unjudged", "count?", measure_figure(outcome, CHECKER_CHAIN, COUNT_UNJUDGED),           \
            "Writes beside those of which nobody can tell whether they are overwritten")            \
     MEMBER("pairs", "list", list, "The first 1000, the late ones included", .members = fork_members)
 SHAPE(lost_updates_members, LOST_UPDATES);
@@ -472,9 +473,9 @@ static json_t *lost_updates_of(const struct outcome *outcome)
            "The last heal")                                                                        \
     MEMBER("converged_ns", "moment?", moment(outcome, outcome->evidence->converged_ns, 0),         \
            "null: never seen")                                                                     \
-    MEMBER("different", "count?", measure_figure(outcome, "converge", "different"),                \
+    MEMBER("different", "count?", measure_figure(outcome, CHECKER_CONVERGE, COUNT_DIFFERENT),      \
            "Items that some Regions hold differently in the end")                                  \
-    MEMBER("zombies", "count?", measure_figure(outcome, "converge", "zombies"),                    \
+    MEMBER("zombies", "count?", measure_figure(outcome, CHECKER_CONVERGE, COUNT_ZOMBIES),          \
            "Deleted items that came back")
 SHAPE(convergence_members, CONVERGENCE);
 

@@ -203,9 +203,8 @@ static void add_check(struct summary *summary, const struct outcome_check *found
     if (found == NULL)
         return;
     const char *finding = bytes_copy_text(&summary->outcome->arena, buf_view(&found->verdict.text));
-    bool search = strcmp(found->name, "register") == 0,
-         of_homes = strcmp(found->name, "homes") == 0;
-    bool of_losses = strcmp(found->name, "journal") == 0 || strcmp(found->name, "rpo") == 0;
+    bool search = found->checker == CHECKER_REGISTER, of_homes = found->checker == CHECKER_HOMES;
+    bool of_losses = found->checker == CHECKER_JOURNAL || found->checker == CHECKER_RPO;
     if (found->verdict.kind == VERDICT_WRONG) {
         note_add(summary, NOTE_CHECK_FAILED, found->name, finding);
         return;

@@ -17,6 +17,7 @@
 #include "chaos/verdict/history/history.h"
 #include "chaos/verdict/history/verdict.h"
 #include "conflict/base/rng.h"
+#include "tests/lib/check/named_figure.h"
 
 enum { NO_ANSWER = 0 }; /* as a return time: the outcome is unknown */
 
@@ -121,8 +122,8 @@ static inline void expect_verdict(struct verdict *verdict, enum verdict_kind kin
         assert_non_null(strchr(part, '='));
         snprintf(name, sizeof(name), "%.*s", (int)strcspn(part, "="), part);
         uint64_t wanted = strtoull(strchr(part, '=') + 1, &end, 10);
-        if (verdict_get(verdict, name) != wanted)
-            fail_msg("%s is %" PRIu64 ", not %" PRIu64, name, verdict_get(verdict, name), wanted);
+        if (named_figure(verdict, name) != wanted)
+            fail_msg("%s is %" PRIu64 ", not %" PRIu64, name, named_figure(verdict, name), wanted);
     }
 }
 

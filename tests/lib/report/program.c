@@ -77,15 +77,17 @@ static void add_checks(struct outcome *outcome)
         counts[missing_is_rpo(loss) ? MISSING_DISK : loss->reason] += !loss->doubtful;
     }
     outcome->checks = arena_array(&outcome->arena, struct outcome_check, 1);
-    outcome->checks[outcome->check_count++] = (struct outcome_check){.name = "rpo"};
+    outcome->checks[outcome->check_count++] = (struct outcome_check){CHECKER_RPO, .name = "rpo"};
     struct verdict *rpo = &outcome->checks[0].verdict;
-    verdict_figure(rpo, "rpo_count", counts[MISSING_DISK]);
-    verdict_figure(rpo, "rpo_items", counts[MISSING_DISK]);
-    verdict_figure(rpo, "rpo_ns", counts[MISSING_DISK] * 10 * MS);
-    verdict_figure(rpo, "lost_lww", counts[MISSING_OVERWRITTEN]);
-    verdict_figure(rpo, "lost_other", counts[MISSING_UNEXPLAINED]);
-    verdict_figure(rpo, "repeated_writes", 0);
-    verdict_figure(rpo, "unjudged", doubtful);
+    verdict_set(rpo, COUNT_RPO_COUNT, counts[MISSING_DISK]);
+    verdict_set(rpo, COUNT_RPO_ITEMS, counts[MISSING_DISK]);
+    verdict_set(rpo, COUNT_RPO_NS, counts[MISSING_DISK] * 10 * MS);
+    verdict_set(rpo, COUNT_LOST_LWW, counts[MISSING_OVERWRITTEN]);
+    verdict_set(rpo, COUNT_LOST_OTHER, counts[MISSING_UNEXPLAINED]);
+    verdict_set(rpo, COUNT_REPEATED_WRITES, 0);
+    verdict_set(rpo, COUNT_UNJUDGED, doubtful);
+    verdict_set(rpo, COUNT_UNJUDGED_LWW, 0);
+    verdict_set(rpo, COUNT_UNJUDGED_ITEMS, 0);
 }
 
 void program_end(struct sample_run *run)

@@ -18,6 +18,7 @@
 #include "conflict/base/check.h"
 #include "net/client.h"
 #include "region/cloudwatch/cloudwatch.h"
+#include "tests/lib/check/named_figure.h"
 #include "tests/lib/workload/regions.h"
 
 enum { OPERATIONS = 900, ALL = 7 };
@@ -76,7 +77,7 @@ static void expect_convergence(struct regions *regions)
         options.scans = workload_scans(regions->workload, &options.scan_count);
         assert_int_equal(options.scan_count, REGIONS);
         check_converge(&regions->history, &options, &verdict);
-        bool equal = verdict_get(&verdict, "different") == 0;
+        bool equal = verdict_get(&verdict, COUNT_DIFFERENT) == 0;
         if (equal)
             expect_ok(regions, &verdict);
         else
@@ -103,7 +104,7 @@ static void expect_chain(const struct regions *regions, bool eventual)
 {
     struct verdict verdict;
     check_chain(&regions->history, &(struct chain_options){.eventual = eventual}, NULL, &verdict);
-    assert_true(verdict_get(&verdict, "operations") > 0);
+    assert_true(named_figure(&verdict, "operations") > 0);
     expect_ok(regions, &verdict);
 }
 
@@ -111,7 +112,7 @@ static void expect_nothing_lost(const struct regions *regions, bool strong)
 {
     struct verdict verdict;
     check_lost_by_value(&regions->history, &(struct rpo_options){.strong = strong}, NULL, &verdict);
-    assert_true(verdict_get(&verdict, "acked") > 0);
+    assert_true(named_figure(&verdict, "acked") > 0);
     expect_ok(regions, &verdict);
 }
 
@@ -142,7 +143,7 @@ static void test_cas_register(void **state)
         keys = regions->history.ops[i].key > keys ? regions->history.ops[i].key : keys;
     assert_true(keys > 3); /* items were given up for fresh ones */
     check_register(&regions->history, &(struct register_options){0}, &verdict);
-    assert_true(verdict_get(&verdict, "operations") > OPERATIONS / 3);
+    assert_true(named_figure(&verdict, "operations") > OPERATIONS / 3);
     expect_ok(regions, &verdict);
 }
 
@@ -152,7 +153,7 @@ static void test_counter(void **state)
     struct verdict verdict;
     run(regions, "strong", "{kind: counter, keys: 4}");
     check_counter(&regions->history, &(struct counter_options){0}, &verdict);
-    assert_int_equal(verdict_get(&verdict, "acked"), count_ops(regions, HISTORY_ADD, HISTORY_OK));
+    assert_int_equal(named_figure(&verdict, "acked"), count_ops(regions, HISTORY_ADD, HISTORY_OK));
     expect_ok(regions, &verdict);
 }
 
@@ -162,7 +163,7 @@ static void test_counter_eventual(void **state)
     struct verdict verdict;
     run(regions, "eventual", "{kind: counter, keys: 4}");
     check_counter(&regions->history, &(struct counter_options){.eventual = true}, &verdict);
-    assert_true(verdict_get(&verdict, "lost") > 0); /* sums that crossed */
+    assert_true(verdict_get(&verdict, COUNT_LOST) > 0); /* sums that crossed */
     expect_ok(regions, &verdict);
 }
 
@@ -172,7 +173,7 @@ static void test_append(void **state)
     struct verdict verdict;
     run(regions, "strong", "{kind: append, keys: 4}");
     check_append(&regions->history, &(struct append_options){0}, &verdict);
-    assert_int_equal(verdict_get(&verdict, "appended"),
+    assert_int_equal(named_figure(&verdict, "appended"),
                      count_ops(regions, HISTORY_APPEND, HISTORY_OK));
     expect_ok(regions, &verdict);
 }
@@ -181,7 +182,7 @@ static void expect_set(const struct regions *regions, bool strong)
 {
     struct verdict verdict;
     check_set(&regions->history, &(struct set_options){.linearizable = strong}, &verdict);
-    assert_int_equal(verdict_get(&verdict, "stable"),
+    assert_int_equal(named_figure(&verdict, "stable"),
                      count_ops(regions, HISTORY_INSERT, HISTORY_OK));
     expect_ok(regions, &verdict);
 }
@@ -205,7 +206,7 @@ static void test_lww_conflict(void **state)
     expect_nothing_lost(*state, false);
     struct regions *regions = *state;
     check_chain(&regions->history, &(struct chain_options){.eventual = true}, NULL, &verdict);
-    assert_true(verdict_get(&verdict, "forks") > 0);
+    assert_true(verdict_get(&verdict, COUNT_FORKS) > 0);
     expect_ok(regions, &verdict);
 }
 

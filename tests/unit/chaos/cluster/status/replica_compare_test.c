@@ -10,6 +10,7 @@
 #include "conflict/base/rng.h"
 #include "region/api/harness/item_page.h"
 #include "region/item/item.h"
+#include "tests/lib/check/named_figure.h"
 
 enum { REGIONS = 2, TABLES = 2, KEYS_MAX = 2000 };
 enum cell { ABSENT, DELETED, EXPIRING, OLD, NEW, CELL_COUNT }; /* also its version and digest */
@@ -136,7 +137,7 @@ static void expect_same_verdict(int pass)
     assert_int_equal(got.kind, expected.kind);
     assert_true(bytes_equal(buf_view(&got.text), buf_view(&expected.text)));
     for (size_t i = 0; i < sizeof(figures) / sizeof(*figures); i++)
-        assert_int_equal(verdict_get(&got, figures[i]), verdict_get(&expected, figures[i]));
+        assert_int_equal(named_figure(&got, figures[i]), named_figure(&expected, figures[i]));
     assert_true(evidence->scans[0].count <=
                 (got.kind == VERDICT_OK ? 0 : REPLICA_COMPARE_WRONG_MAX));
     verdict_deinit(&expected);

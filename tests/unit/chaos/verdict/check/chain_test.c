@@ -327,8 +327,8 @@ static void test_late(void **state)
     check_chain(&history, &eventual, &forks, &verdict);
     assert_int_equal(forks.count, 1);
     assert_true(forks.at[0].late && forks.at[0].loser == b && forks.at[0].rival == a);
-    assert_int_equal(verdict_get(&verdict, "late"), 1);
-    assert_int_equal(verdict_get(&verdict, "forks"), 0);
+    assert_int_equal(named_figure(&verdict, "late"), 1);
+    assert_int_equal(verdict_get(&verdict, COUNT_FORKS), 0);
     chain_forks_deinit(&forks);
     verdict_deinit(&verdict);
     history_deinit(&history);
@@ -358,8 +358,8 @@ static void test_forks_twin(void **state)
             last_look(&history, 0, 0, 1000, value[0] > value[1] ? value[0] : value[1]);
         struct verdict verdict;
         check_chain(&history, &eventual, NULL, &verdict);
-        assert_int_equal(verdict_get(&verdict, "forks"), lost);
-        assert_int_equal(verdict_get(&verdict, "late"), 0);
+        assert_int_equal(verdict_get(&verdict, COUNT_FORKS), lost);
+        assert_int_equal(named_figure(&verdict, "late"), 0);
         verdict_deinit(&verdict);
         history_deinit(&history);
     }

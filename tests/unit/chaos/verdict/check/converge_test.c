@@ -66,9 +66,9 @@ static void test_against_loops(void **state)
         struct verdict verdict;
         check_converge(&history, &options, &verdict);
         assert_int_equal(verdict.kind, wrong ? VERDICT_WRONG : VERDICT_OK);
-        assert_int_equal(verdict_get(&verdict, "different"), different);
-        assert_int_equal(verdict_get(&verdict, "zombies"), zombies);
-        assert_int_equal(verdict_get(&verdict, "vanished"), vanished);
+        assert_int_equal(verdict_get(&verdict, COUNT_DIFFERENT), different);
+        assert_int_equal(verdict_get(&verdict, COUNT_ZOMBIES), zombies);
+        assert_int_equal(named_figure(&verdict, "vanished"), vanished);
         right_count += wrong == 0;
         verdict_deinit(&verdict);
     }

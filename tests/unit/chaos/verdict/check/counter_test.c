@@ -123,8 +123,8 @@ static void test_planted(void **state)
     struct verdict verdict;
     check_counter(&history, &strong, &verdict);
     expect_verdict(&verdict, VERDICT_OK, "acked=3 items=1 lost=0");
-    assert_int_equal(verdict_get(&verdict, "final_min"), 3);
-    assert_int_equal(verdict_get(&verdict, "final_max"), 4);
+    assert_int_equal(named_figure(&verdict, "final_min"), 3);
+    assert_int_equal(named_figure(&verdict, "final_max"), 4);
     verdict_deinit(&verdict);
     history.ops[3].value = 3;
     expect_counter(&history, &strong, VERDICT_OK, "");

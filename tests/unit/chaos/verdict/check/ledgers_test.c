@@ -136,8 +136,8 @@ static void test_a_true_ledger(void **state)
         struct verdict verdict;
         judge_ledgers(world, 0, &verdict);
         expect_verdict(&verdict, VERDICT_OK, "missing=0");
-        assert_int_equal(verdict_get(&verdict, "unjudged"), 0);
-        forks += verdict_get(&verdict, "forks");
+        assert_int_equal(verdict_get(&verdict, COUNT_UNJUDGED), 0);
+        forks += verdict_get(&verdict, COUNT_FORKS);
         verdict_deinit(&verdict);
         history_deinit(&world->history);
     }
@@ -194,7 +194,7 @@ static void test_a_row_too_few(void **state)
             world->row_count = kept;
             judge_ledgers(world, 0, &verdict);
             expect_verdict(&verdict, VERDICT_WRONG, "no ledger says so");
-            assert_int_equal(verdict_get(&verdict, "missing"), 1);
+            assert_int_equal(named_figure(&verdict, "missing"), 1);
             assert_true(names_op(&verdict, loser));
             verdict_deinit(&verdict);
             caught++;
@@ -230,7 +230,7 @@ static void test_a_row_too_many(void **state)
             struct verdict verdict;
             judge_ledgers(world, 0, &verdict);
             bool wrong = at == b || up == a;
-            assert_int_equal(verdict_get(&verdict, "false_rows"), disputed ? 2 : wrong);
+            assert_int_equal(named_figure(&verdict, "false_rows"), disputed ? 2 : wrong);
             refused += disputed || wrong;
             verdict_deinit(&verdict);
         }
@@ -266,14 +266,14 @@ static void test_ledgers_with_deletions(void **state)
         struct chain_forks found;
         struct verdict verdict;
         check_chain(&world->history, &(struct chain_options){.eventual = true}, &found, &verdict);
-        assert_int_equal(verdict_get(&verdict, "unjudged"), 0);
+        assert_int_equal(verdict_get(&verdict, COUNT_UNJUDGED), 0);
         assert_true(found.count >= dropped);
         verdict_deinit(&verdict);
         judge_ledgers(world, 0, &verdict);
         expect_verdict(&verdict, VERDICT_OK, "missing=0");
-        forks += verdict_get(&verdict, "forks");
-        pairs += verdict_get(&verdict, "pairs");
-        unjudged += verdict_get(&verdict, "unjudged");
+        forks += verdict_get(&verdict, COUNT_FORKS);
+        pairs += verdict_get(&verdict, COUNT_PAIRS);
+        unjudged += verdict_get(&verdict, COUNT_UNJUDGED);
         verdict_deinit(&verdict);
         for (uint32_t i = 0; i < found.count; i++) { /* and without its rows it is missed */
             uint64_t loser = world->history.ops[found.at[i].loser].written;
@@ -312,9 +312,9 @@ static void test_losses_with_deletions(void **state)
             struct verdict verdict;
             check_lost_by_value(&world->history, &options, NULL, &verdict);
             expect_verdict(&verdict, VERDICT_OK, "lost_other=0");
-            assert_int_equal(verdict_get(&verdict, "unjudged"), 0);
-            assert_true(verdict_get(&verdict, "lost_lww") >= world_dropped(world));
-            lww += verdict_get(&verdict, "lost_lww");
+            assert_int_equal(verdict_get(&verdict, COUNT_UNJUDGED), 0);
+            assert_true(verdict_get(&verdict, COUNT_LOST_LWW) >= world_dropped(world));
+            lww += verdict_get(&verdict, COUNT_LOST_LWW);
             verdict_deinit(&verdict);
         }
         history_deinit(&world->history);
@@ -362,9 +362,9 @@ static void test_losses(void **state)
         check_lost_by_value(&world->history, &options, &losses, &verdict);
         expect_verdict(&verdict, VERDICT_OK, "lost_other=0");
         assert_int_equal(losses.count, unreplicated + lww);
-        assert_int_equal(verdict_get(&verdict, "rpo_count"), unreplicated);
-        assert_int_equal(verdict_get(&verdict, "lost_lww"), lww);
-        assert_int_equal(verdict_get(&verdict, "rpo_ns"), unreplicated ? fault - first : 0);
+        assert_int_equal(verdict_get(&verdict, COUNT_RPO_COUNT), unreplicated);
+        assert_int_equal(verdict_get(&verdict, COUNT_LOST_LWW), lww);
+        assert_int_equal(verdict_get(&verdict, COUNT_RPO_NS), unreplicated ? fault - first : 0);
         with_unreplicated += unreplicated > 0;
         with_lww += lww > 0;
         rpo_losses_deinit(&losses);

@@ -16,9 +16,9 @@ static void expect_rpo(const struct history *history, const struct rpo_options *
     check_lost_by_value(history, options, NULL, &verdict);
     if (verdict.kind != kind)
         fail_msg("%s: %s", verdict_text(verdict.kind), said(&verdict));
-    assert_int_equal(verdict_get(&verdict, "rpo_count"), unreplicated);
-    assert_int_equal(verdict_get(&verdict, "lost_lww"), lww);
-    assert_int_equal(verdict_get(&verdict, "lost_other"), other);
+    assert_int_equal(verdict_get(&verdict, COUNT_RPO_COUNT), unreplicated);
+    assert_int_equal(verdict_get(&verdict, COUNT_LOST_LWW), lww);
+    assert_int_equal(verdict_get(&verdict, COUNT_LOST_OTHER), other);
     verdict_deinit(&verdict);
 }
 
@@ -38,9 +38,9 @@ static void test_unreplicated(void **state)
     struct verdict verdict;
     check_lost_by_value(&history, &fault_at_50, &losses, &verdict);
     expect_verdict(&verdict, VERDICT_OK, "acked=3 rpo_count=2 lost_lww=0");
-    assert_int_equal(verdict_get(&verdict, "rpo_ns"), 30);
-    assert_int_equal(verdict_get(&verdict, "rpo_bytes"), 150);
-    assert_int_equal(verdict_get(&verdict, "info"), 1);
+    assert_int_equal(verdict_get(&verdict, COUNT_RPO_NS), 30);
+    assert_int_equal(verdict_get(&verdict, COUNT_RPO_BYTES), 150);
+    assert_int_equal(named_figure(&verdict, "info"), 1);
     assert_int_equal(losses.count, 2);
     assert_int_equal(losses.at[0].op, second);
     assert_int_equal(losses.at[1].op, third);
@@ -152,7 +152,7 @@ static void test_sets_and_lists(void **state)
     uint64_t values[] = {1, 2, 3, 4, 5, 6};
     struct verdict verdict;
     check_lost_by_value(&history, &fault_at_50, NULL, &verdict);
-    assert_int_equal(verdict_get(&verdict, "unjudged"), 6);
+    assert_int_equal(verdict_get(&verdict, COUNT_UNJUDGED), 6);
     verdict_deinit(&verdict);
     uint32_t scan = list(&history, HISTORY_SCAN, 0, 90, 91, values, 3);
     uint32_t read = list(&history, HISTORY_READ, 1, 90, 91, values + 3, 3);
@@ -188,8 +188,8 @@ static void test_several_losses(void **state)
     struct rpo_losses losses;
     struct verdict verdict;
     check_lost_by_value(&history, &options, &losses, &verdict);
-    assert_int_equal(verdict_get(&verdict, "rpo_count"), 3);
-    assert_int_equal(verdict_get(&verdict, "rpo_ns"), 8);
+    assert_int_equal(verdict_get(&verdict, COUNT_RPO_COUNT), 3);
+    assert_int_equal(verdict_get(&verdict, COUNT_RPO_NS), 8);
     assert_int_equal(losses.at[0].age_ns, 5);
     assert_int_equal(losses.at[1].age_ns, 8);
     assert_int_equal(losses.at[2].age_ns, 0); /* it was under way */

@@ -154,9 +154,9 @@ static void test_planted(void **state)
     struct verdict verdict;
     check_register(&history, &(struct register_options){0}, &verdict);
     expect_verdict(&verdict, VERDICT_WRONG, "table 0, key 33: no order");
-    assert_int_equal(verdict_get(&verdict, "wrong_items"), 1);
-    assert_int_equal(verdict_get(&verdict, "items"), 60);
-    assert_true(verdict_get(&verdict, "window_to_ns") <= 12);
+    assert_int_equal(named_figure(&verdict, "wrong_items"), 1);
+    assert_int_equal(named_figure(&verdict, "items"), 60);
+    assert_true(named_figure(&verdict, "window_to_ns") <= 12);
     assert_true(names_op(&verdict, 33 * 4 + 2) && !names_op(&verdict, 33 * 4 + 3));
     verdict_deinit(&verdict);
     history.ops[33 * 4 + 2].expected = 2;

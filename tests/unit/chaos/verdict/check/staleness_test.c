@@ -113,7 +113,7 @@ static void test_against_definition(void **state)
         assert_int_equal(table.rows[0].region, 1);
         assert_false(table.rows[0].strong);
         expect_row(&table.rows[0], reads, count);
-        assert_int_equal(verdict_get(&verdict, "stale"), table.rows[0].stale);
+        assert_int_equal(named_figure(&verdict, "stale"), table.rows[0].stale);
         stale += table.rows[0].stale;
         staleness_table_deinit(&table);
         verdict_deinit(&verdict);
@@ -174,7 +174,7 @@ static void test_runs(void **state)
     verdict_deinit(&verdict);
     history.ops[0].written = 9; /* now 1 is a phantom, and nothing can be placed */
     check_staleness(&history, &plain, NULL, &verdict);
-    assert_int_equal(verdict_get(&verdict, "unjudged"), 3);
+    assert_int_equal(verdict_get(&verdict, COUNT_UNJUDGED), 3);
     verdict_deinit(&verdict);
     history_deinit(&history);
 }

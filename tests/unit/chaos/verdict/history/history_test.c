@@ -171,8 +171,8 @@ static void test_verdict(void **state)
     expect_verdict(&verdict, VERDICT_WRONG, "first of 2");
     assert_int_equal(verdict.op_count, 2);
     assert_int_equal(verdict.ops[0], early);
-    assert_int_equal(verdict_get(&verdict, "n"), 5);
-    assert_true(verdict_get(&verdict, "m") == UINT64_MAX);
+    assert_int_equal(named_figure(&verdict, "n"), 5);
+    assert_true(named_figure(&verdict, "m") == UINT64_MAX);
     verdict_deinit(&verdict);
     history_deinit(&history);
 }

@@ -23,8 +23,8 @@ static void expect_lost(const struct history *history, uint64_t lost, uint64_t u
 {
     struct verdict verdict;
     check_chain(history, &eventual, NULL, &verdict);
-    if (verdict.kind != VERDICT_OK || verdict_get(&verdict, "forks") != lost ||
-        verdict_get(&verdict, "unjudged") != unjudged)
+    if (verdict.kind != VERDICT_OK || verdict_get(&verdict, COUNT_FORKS) != lost ||
+        verdict_get(&verdict, COUNT_UNJUDGED) != unjudged)
         fail_msg("expected %d lost, %d unjudged: %s %s", (int)lost, (int)unjudged,
                  verdict_text(verdict.kind), said(&verdict));
     verdict_deinit(&verdict);
@@ -301,7 +301,8 @@ static void against_all_explanations(uint64_t seed, bool infos, uint32_t *ret_op
         last_look(&history, 0, 0, 1000, twin.final == TWIN_WRITES ? 0 : twin.final + 1);
         explain(&twin, 0);
         check_chain(&history, &eventual, NULL, &verdict);
-        uint64_t lost = verdict_get(&verdict, "forks"), open = verdict_get(&verdict, "unjudged");
+        uint64_t lost = verdict_get(&verdict, COUNT_FORKS),
+                 open = verdict_get(&verdict, COUNT_UNJUDGED);
         if (deletes && twin.tried) {
             if (lost > twin.least || lost > twin.least_unspared || twin.most > lost + open)
                 fail_msg("round %d: %d lost, %d open, and %d to %d by the twin", round, (int)lost,

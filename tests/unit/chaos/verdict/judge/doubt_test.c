@@ -119,7 +119,7 @@ static void expect_higher_recount(double erase, enum verdict_kind kind)
     evidence_lost(&made.evidence, 5 * SECOND_NS, 0, EVIDENCE_LOSS_WIPED, true);
     made.evidence.region_rpo_count = 1;
     judge(&made);
-    assert_int_equal(measure_check(&made.outcome, "recount")->verdict.kind, kind);
+    assert_int_equal(measure_check(&made.outcome, CHECKER_RECOUNT)->verdict.kind, kind);
     free_run(&made);
 }
 
@@ -150,7 +150,8 @@ static void test_recount_of_a_deletion(void **state)
     made.evidence.ledger_count = 1;
     made.evidence.region_rpo_count = 0;
     judge(&made);
-    assert_int_equal(verdict_get(&measure_check(&made.outcome, "rpo")->verdict, "lost_lww"), 1);
+    assert_int_equal(
+        verdict_get(&measure_check(&made.outcome, CHECKER_RPO)->verdict, COUNT_LOST_LWW), 1);
     expect_exit(&made, OUTCOME_PASS, "lost {'count':0}");
     free_run(&made);
 }

@@ -331,7 +331,7 @@ static void test_recount(void **state)
         made.evidence.lost_ns = 5 * SECOND_NS;
         made.evidence.region_rpo_count = cases[i].own;
         judge(&made);
-        const struct outcome_check *found = measure_check(&made.outcome, "recount");
+        const struct outcome_check *found = measure_check(&made.outcome, CHECKER_RECOUNT);
         assert_non_null(found);
         assert_int_equal(found->verdict.kind, cases[i].kind);
         free_run(&made);
@@ -360,7 +360,7 @@ static void test_strong(void **state)
     judge(&made);
     expect_exit(&made, OUTCOME_WRONG, "check_failed {'check':'chain'} not_linearizable");
     assert_true(actual(&made, 0) == 0);
-    assert_int_equal(measure_check(&made.outcome, "staleness")->verdict.kind, VERDICT_WRONG);
+    assert_int_equal(measure_check(&made.outcome, CHECKER_STALENESS)->verdict.kind, VERDICT_WRONG);
     free_run(&made);
 
     /* No order is promised in eventual mode, but it can be asked for. */

@@ -4,6 +4,7 @@
 #include "tests/lib/outcome_make.h"
 
 #include "chaos/verdict/judge/judge.h"
+#include "tests/lib/check/named_figure.h"
 
 static void an_answer_of_the_old_owner_is_wrong(void **state)
 {
@@ -20,8 +21,8 @@ static void an_answer_of_the_old_owner_is_wrong(void **state)
     evidence_event(&made.evidence, 3, 0, EVIDENCE_TAKEOVER, "taken");
     assert_true(judge_owners(&made.outcome, &verdict));
     assert_int_equal(verdict.kind, VERDICT_OK);
-    assert_int_equal(verdict_get(&verdict, "takeovers"), 2);
-    assert_int_equal(verdict_get(&verdict, "old_owners_silent"), 1);
+    assert_int_equal(named_figure(&verdict, "takeovers"), 2);
+    assert_int_equal(named_figure(&verdict, "old_owners_silent"), 1);
     verdict_deinit(&verdict);
 
     evidence_event(&made.evidence, 4, 0, EVIDENCE_TWO_OWNERS, "it answered");

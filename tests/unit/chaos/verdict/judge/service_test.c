@@ -158,12 +158,12 @@ static void only_a_forced_split_leaves_convergence_unknown(void **state)
 {
     (void)state;
     struct made made;
-    struct outcome_check equal = {.name = "converge"};
+    struct outcome_check equal = {CHECKER_CONVERGE, .name = "converge"};
     make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{converged: true}");
     made.outcome.checks = &equal;
     made.outcome.check_count = 1;
     made.evidence.converged_ns = 9 * SECOND_NS;
-    verdict_figure(&equal.verdict, "different", 0);
+    verdict_set(&equal.verdict, COUNT_DIFFERENT, 0);
     struct evidence_table *table = evidence_table(&made.evidence);
     *table = (struct evidence_table){.id = "b", .fate = EVIDENCE_TABLE_KEPT, .final.family = "a"};
     for (uint32_t forced = 0; forced < 2; forced++) {

@@ -206,7 +206,7 @@ static enum verdict_kind judge_live_order(struct replicas *replicas)
     replicas_observe(replicas);
     evidence_mark_ongoing(&replicas->evidence);
     replicas_judge(replicas);
-    enum verdict_kind kind = measure_check(&replicas->outcome, "chain")->verdict.kind;
+    enum verdict_kind kind = measure_check(&replicas->outcome, CHECKER_CHAIN)->verdict.kind;
     replicas_free(replicas);
     return kind;
 }

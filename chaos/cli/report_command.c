@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `tidemark report` asks for the live report, writes its page, and prints its notes or its
- * JSON. The cluster judges the user's limits, so the page shows them too. `tidemark journal` prints
+ * JSON. The cluster gives the verdict, so the page shows it too. `tidemark journal` prints
  * the requests that the report judges. It holds one page of them at a time. */
 
 #include <errno.h>
@@ -41,22 +41,6 @@ static bool add_thresholds(const struct invocation *invocation, struct buf *path
     return true;
 }
 
-/* As in a run, wrong data comes before unknown, and that before too slow. */
-static int graver(int a, int b)
-{
-    return a == EXIT_DONE || (b != EXIT_DONE && b < a) ? b : a;
-}
-
-/* Only the limits decide the exit code, whatever else the cluster has found. */
-static int judge_limits(const json_t *notes)
-{
-    int code = EXIT_DONE;
-    json_each(note, notes)
-        for (enum outcome_exit exit = OUTCOME_PASS; exit <= OUTCOME_SLOW; exit++)
-            code = json_has_text(note, "result", facts_exit(exit)) ? graver(code, (int)exit) : code;
-    return code;
-}
-
 /* ---- The report ---- */
 
 static bool write_page(const char *path, const char *page)
@@ -72,33 +56,23 @@ static int show(const struct invocation *invocation, json_t *answer)
 {
     const char *page = json_get_text(answer, "html");
     const char *path = invocation->out != NULL ? invocation->out : COMMAND_REPORT_FILE;
-    const json_t *notes = json_object_get(answer, "notes"),
-                 *users = json_object_get(answer, "users");
-    if (!json_is_array(notes)) /* a cluster of an earlier release would ignore the limits */
+    const json_t *notes = json_object_get(answer, "notes");
+    uint64_t code = json_get_whole(answer, "exit_code");
+    if (!json_is_integer(json_object_get(answer, "exit_code")) || code > OUTCOME_SLOW)
         return terminal_refuse("the answer is no report: is this the control address of a cluster "
                                "of this version?");
     bool wants_page = !invocation->json || invocation->out != NULL;
     const char *markdown = json_get_text(answer, "markdown");
-    if (invocation->publish.markdown != NULL && markdown == NULL)
-        return terminal_refuse("--markdown needs a cluster of this version");
     if ((wants_page && page != NULL && !write_page(path, page)) ||
         (markdown != NULL && !publish_markdown(&invocation->publish, bytes_text(markdown))))
         return EXIT_USAGE;
     json_t *limits cleanup(json_release) = note_select(notes, "part", "limits");
-    /* Writes outside the journal can meet a limit. Without one, they leave nothing to report. */
-    uint64_t kept = json_array_size(limits) > 0
-                        ? json_get_whole(json_object_get(answer, "accounting"), "kept")
-                        : 0;
-    bool judged = json_get_whole(answer, "judged_writes") + kept + json_get_whole(users, "good") +
-                      json_get_whole(users, "bad") >
-                  0;
-    int code = graver(judge_limits(notes), judged ? EXIT_DONE : EXIT_UNKNOWN);
-    bool decided = json_array_size(limits) > 0 && json_has_text(answer, "result", facts_exit(code));
-    const struct phrase word = text_phrase("%s: ", facts_exit_text(code));
+    bool decided = !json_has_text(answer, "conclusion", "measured");
+    const struct phrase word = text_phrase("%s: ", facts_exit_text((enum outcome_exit)code));
     if (!invocation->json) {
         render_print_notes(notes, (struct note_style){.verdict = decided ? word.text : NULL});
         printf("report: %s\n", path);
-        return code;
+        return (int)code;
     }
     json_object_del(answer, "html");
     json_object_del(answer, "markdown");
@@ -107,7 +81,7 @@ static int show(const struct invocation *invocation, json_t *answer)
     note_layout(limits, (struct note_style){.brief = true}, &text);
     fflush(stdout);
     terminal_print_lines(buf_view(&text));
-    return code;
+    return (int)code;
 }
 
 /* Adds --since or --until to the query. False: a message has refused the option. */

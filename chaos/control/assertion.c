@@ -113,25 +113,27 @@ void assertion_lost(const struct assertion_input *in, struct buf *failure)
 
 void assertion_thresholds(const struct assertion_input *in, struct buf *failure)
 {
-    const json_t *users = json_object_get(in->answer, "users");
-    bool judged =
-        has_writes(in->answer) || json_get_whole(users, "good") + json_get_whole(users, "bad") > 0;
     bool show_report = false;
+    if (json_get_whole(in->answer, "exit_code") == OUTCOME_PASS)
+        return;
     json_each(note, json_object_get(in->answer, "notes")) {
-        bool met = json_has_text(note, "code", "limit_kept"),
-             broken = json_has_text(note, "code", "limit_broken"),
-             routed = note_has(note, "about", "routed"); /* it rests on the Regions' own counts */
-        if (json_get_text(note, "result") == NULL || (met && (judged || routed)))
+        bool broken = json_has_text(note, "code", "limit_broken"),
+             routed = note_has(note, "about", "routed");
+        if (!broken && !json_has_text(note, "code", "limit_unknown"))
             continue;
         if (routed) {
             buf_printf(failure, "routed is %s:", broken ? "false" : "unknown");
             explain(in->answer, "routed", failure);
         } else {
             buf_printf(failure, "The threshold %s is %s", note_label(note),
-                       met ? "UNKNOWN: no write was judged" : json_get_text(note, "text"));
+                       json_get_text(note, "text"));
             show_report = true;
         }
         buf_append_u8(failure, '\n');
+    }
+    if (failure->len == 0) {
+        buf_append_text(failure, "The verdict is UNKNOWN: no write was judged\n");
+        show_report = true;
     }
     if (show_report)
         buf_printf(failure, "\n%s", json_get_text(in->answer, "text"));

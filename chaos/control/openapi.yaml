@@ -173,8 +173,8 @@ routes:
 
   GET /v1/live-report:
     description: Each parameter `max_KEY` is a limit of `tidemark report`, on the measurement KEY. Its value is a whole
-      number, or a time such as `5s`. The answer has a note for each limit. A broken limit changes its `result`,
-      and without `assert` the status is still 200.
+      number, or a time such as `5s`. Repeat a threshold or `table` to apply each. The answer has a note for each
+      threshold. A broken one changes its `exit_code`, and without `assert` the status is still 200.
     parameters:
       - name: format
         in: query
@@ -2694,6 +2694,12 @@ components:
         failover_to, findings, waits, homes, regions, by_table]
       properties:
         version: {type: integer, description: "The version of this format, which is 1."}
+        exit_code: {type: integer, description: "The verdict, as the exit code of the command."}
+        conclusion:
+          type: string
+          enum: [pass, warning, measured, wrong, harness, unknown, slow]
+          description: The verdict in one word. With exit code 0 it is `pass`, `warning`, or `measured` for a live report
+            without a threshold. Unlike `result`, it takes a live report's failed checks as a warning.
         result: {$ref: "#/components/schemas/Result"}
         verdict: {type: [string, "null"], description: The verdict in words.}
         headline:

@@ -8,7 +8,8 @@
 
 #include "chaos/verdict/judge/outcome.h"
 
-/* The first fault that fails the run because it did nothing; NULL: there is none. */
+/* judge_verdict.c: the first fault that fails the run because it did nothing; NULL: there is none.
+ */
 const struct evidence_fault *judge_dud(const struct outcome *outcome);
 /* The first check with this verdict; or NULL. */
 const struct outcome_check *judge_first_check(const struct outcome *outcome,
@@ -23,6 +24,11 @@ bool judge_is_incomplete(const struct outcome *outcome);
 /* Whether a pass needs that list to be complete. A live report asks for it by default, unless a
  * threshold says how many writes may be missing. */
 bool judge_needs_complete(const struct outcome *outcome);
+/* Whether a live report has neither a write nor a user's request to judge by. */
+bool judge_is_empty(const struct outcome *outcome);
+/* The result of thresholds and checks together, which JSON has as `result`. It is a run's verdict.
+ */
+enum outcome_exit judge_with_checks(const struct outcome *outcome);
 /* Compares each threshold with its range, and sets the exit code: the last step of outcome_judge.
  */
 void judge_thresholds(struct outcome *outcome);

@@ -51,7 +51,7 @@ struct outcome_expect {
     json_t *note; /* one of the outcome's */
 };
 
-/* Exit codes of `tidemark chaos run`, and what stands behind them. */
+/* Exit codes of runs and of `tidemark report`, and what stands behind them. */
 enum outcome_exit {
     OUTCOME_PASS = 0,
     OUTCOME_WRONG = 1,   /* an expectation that is about data, or a checker */
@@ -102,10 +102,11 @@ struct outcome {
     struct accounting accounting;
     struct table_figures *tables; /* of a program, by history_op.table */
     uint32_t table_count;
-    enum outcome_exit exit;
+    enum outcome_exit exit; /* the verdict */
 
     /* report_summarize fills the rest (chaos/verdict/report/note.h). */
     json_t *notes;
+    bool warned;            /* it passes, but with a warning */
     json_t *table_rows;     /* table_rows.h */
     const char *verdict;    /* the notes that decide it, on one line: "pass: ..." */
     const char *incomplete; /* why `missing` may not be exact; NULL: it is */

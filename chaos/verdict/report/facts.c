@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/lost.h"
 #include "conflict/base/alloc.h"
@@ -27,6 +28,19 @@ const char *facts_exit_text(enum outcome_exit exit)
     return exit == OUTCOME_HARNESS ? "harness error"
            : exit == OUTCOME_SLOW  ? "too slow"
                                    : facts_exit(exit);
+}
+
+bool facts_only_measures(const struct outcome *outcome)
+{
+    return outcome->evidence->unscripted && outcome->expect_count == 0 &&
+           outcome->exit == OUTCOME_PASS && judge_with_checks(outcome) == OUTCOME_PASS;
+}
+
+const char *facts_conclusion(const struct outcome *outcome)
+{
+    return facts_only_measures(outcome) ? "measured"
+           : outcome->warned            ? "warning"
+                                        : facts_exit(outcome->exit);
 }
 
 const char *facts_region(const struct outcome *outcome, uint8_t region)

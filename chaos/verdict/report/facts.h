@@ -11,6 +11,10 @@
 const char *facts_exit(enum outcome_exit exit);
 /* For people: "pass", "harness error", "too slow". */
 const char *facts_exit_text(enum outcome_exit exit);
+/* Whether it is a live report without a threshold, whose checks have passed. */
+bool facts_only_measures(const struct outcome *outcome);
+/* The verdict as facts_exit names it, but a pass may be "measured" or "warning". */
+const char *facts_conclusion(const struct outcome *outcome);
 /* The name of a Region; "" for SCENARIO_REGION_NONE. */
 const char *facts_region(const struct outcome *outcome, uint8_t region);
 /* The names of a set of bits. */

@@ -8,6 +8,7 @@
 #include <math.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/facts.h"
 #include "chaos/verdict/report/findings.h"
@@ -154,15 +155,17 @@ json_t *report_figures_new(const struct outcome *outcome)
     json_t *summary = json_pack("[ooo]", report_words(outcome, "topics", "faults"),
                                 report_words(outcome, "topics", "service"),
                                 report_words(outcome, "topics", "missing"));
-    return json_pack(
-        "{si,ss,so,so,so,sO,so,so,so,so,so,so,so,so,so,sO,so*}", "version", FIGURES_VERSION,
-        "result", facts_exit(outcome->exit), "verdict", text_json_new(outcome->verdict), "headline",
-        report_words(outcome, "part", "headline"), "summary", summary, "notes", outcome->notes,
-        "figures", figures, "bounds", bounds, "accounting", accounting_of(&outcome->accounting),
-        "failover_from", report_mark_json(outcome, most, &most->from), "failover_to",
-        report_mark_json(outcome, most, &most->to), "findings", findings, "waits",
-        waits_of(outcome), "homes", homes_of(outcome), "regions", regions, "by_table",
-        outcome->table_rows, "users", users_of(outcome));
+    return json_pack("{si,si,ss,ss,so,so,so,sO,so,so,so,so,so,so,so,so,so,sO,so*}", "version",
+                     FIGURES_VERSION, "exit_code", (int)outcome->exit, "conclusion",
+                     facts_conclusion(outcome), "result", facts_exit(judge_with_checks(outcome)),
+                     "verdict", text_json_new(outcome->verdict), "headline",
+                     report_words(outcome, "part", "headline"), "summary", summary, "notes",
+                     outcome->notes, "figures", figures, "bounds", bounds, "accounting",
+                     accounting_of(&outcome->accounting), "failover_from",
+                     report_mark_json(outcome, most, &most->from), "failover_to",
+                     report_mark_json(outcome, most, &most->to), "findings", findings, "waits",
+                     waits_of(outcome), "homes", homes_of(outcome), "regions", regions, "by_table",
+                     outcome->table_rows, "users", users_of(outcome));
 }
 
 void report_figures(const struct outcome *outcome, struct buf *to)

@@ -33,14 +33,13 @@ static void add_run(struct junit *junit, const struct outcome *outcome)
     struct buf output cleanup(buf_deinit) = {0};
     struct junit_case run = {
         .kind = "run", .name = "run", .ms = junit->ms, .result = JUNIT_PASSED, .output = &output};
-    json_each(note, outcome->notes) {
-        bool failed = note_has(note, "code", "run_failed") ||
-                      note_has(note, "code", "fault_refused") ||
-                      note_has(note, "code", "fault_missed");
+    json_t *reasons cleanup(json_decrefp) = note_select(outcome->notes, "part", "verdict");
+    json_each(note, reasons) {
+        bool failed = outcome->exit == OUTCOME_HARNESS && note_at == 0;
         if (!failed && !(note_has(note, "code", "stopped") && outcome->exit == OUTCOME_SLOW))
             continue;
         run.result = failed ? JUNIT_ERROR : JUNIT_FAILURE;
-        run.type = failed ? "harness" : "slow";
+        run.type = facts_exit(outcome->exit);
         run.message = text_of(note);
     }
     put_report(outcome, &output);
@@ -167,6 +166,7 @@ void report_junit(const struct outcome *outcome, const char *directory, struct b
     junit_add_property(&junit, "file", evidence->scenario_file);
     junit_add_property(&junit, "tidemark", evidence->version);
     junit_add_property(&junit, "result", facts_exit(outcome->exit));
+    junit_add_property(&junit, "conclusion", facts_conclusion(outcome));
     junit_add_property(&junit, "verdict", outcome->verdict);
     add_path(&junit, "report", directory, REPORT_PAGE_NAME);
     if (report_has_lost(outcome))

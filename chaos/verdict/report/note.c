@@ -190,3 +190,8 @@ bool note_has(const json_t *note, const char *member, const char *text)
             return true;
     return json_has_text(note, member, text);
 }
+
+void note_set_text(json_t *note, const char *member, const char *text)
+{
+    json_object_set_new(note, member, text_json_new(text));
+}

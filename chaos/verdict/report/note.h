@@ -49,6 +49,7 @@ json_t *note_duration(uint64_t ns);
 /* A plain number if its bounds read the same; else an object with `at_least`, `at_most`, `text`. */
 json_t *note_figure(enum scenario_metric metric, struct range range);
 
+void note_set_text(json_t *note, const char *member, const char *text);
 /* Whether the member is that text, or a list that has it. */
 bool note_has(const json_t *note, const char *member, const char *text);
 /* One of the headline's three figures, and no remark. */

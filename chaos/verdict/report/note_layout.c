@@ -45,7 +45,8 @@ static void add_line(json_t *lines, const json_t *note, const char *label, const
     buf_deinit(&clean[1]);
 }
 
-/* The headline's figures share one line, and so do the verdict's reasons. */
+/* The headline's figures share one line, and so do the verdict's reasons. Only those of a pass
+ * with a warning have that tone. */
 static void add_part(json_t *lines, const json_t *all, const char *part, struct note_style style)
 {
     json_t *notes cleanup(json_decrefp) = note_select(all, "part", part);
@@ -55,7 +56,11 @@ static void add_part(json_t *lines, const json_t *all, const char *part, struct 
         return;
     json_each(note, notes)
         if (verdict)
-            buf_printf(&text, "%s%s", note_at == 0 ? style.verdict : "; ", get(note, "text"));
+            buf_printf(&text, "%s%s",
+                       note_at == 0                                        ? style.verdict
+                       : note_at == 1 && note_has(note, "tone", "warning") ? ", but "
+                                                                           : "; ",
+                       get(note, "text"));
         else if (note_is_headline(note))
             buf_printf(&text, "%s%s %s.", note_at == 0 ? "" : " ", get(note, "label"),
                        get(note, "text"));

@@ -30,11 +30,11 @@ NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{count}")
 
 /* ---- What its figures leave out ---- */
 
-NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and [is|are] lost "
-     "unless [its|their] Region comes back.", "End the fault, and ask again.")
-NOTE(UNREADABLE, REMARK, "", "{count} write[ is|s are] in no replica that serves.")
-NOTE(RPO_OF_BOTH, REMARK, "", "The RPO of both kinds is {rpo}.")
-NOTE(PENDING, REMARK, "", "{count} write[|s] will be overwritten.")
+NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and count[s|] as lost "
+     "until [its|their] Region comes back.", "End the fault, and ask again.")
+NOTE(UNREADABLE, REMARK, "", "{count} write[ is|s are] in no replica that serves, and "
+     "count[s|] as lost.")
+NOTE(PENDING, REMARK, "", "{count} write[|s] will be overwritten, and [is|are] counted already.")
 NOTE(LOST_UNLISTED, REMARK, "", "{count} lost write[ is|s are] counted but not listed, because the "
      "journal no longer has [it|them].")
 NOTE(TABLE_LOST, REMARK, "", "Table {table} was only in {regions}, and is lost with its items.")
@@ -160,8 +160,9 @@ NOTE(TABLE_ROW, FIGURE, "Tables", "{table} ({consistency}):< failover {failover}
      "overwritten {overwritten}<; targets {targets}>")
 NOTE(MORE_TABLE_ROWS, FIGURE, "Tables", "and {count} more in the page and in the JSON")
 NOTE(ACCOUNTING, FIGURE, "Writes", "{writes} write[|s]:< {kept} kept,>< {not_yet_replicated} not "
-     "yet replicated,>< {lost} lost,>< {stranded} stranded,>< {overwritten} overwritten,>"
-     "< {pending} to be overwritten,>< {not_acknowledged} not acknowledged,>< {unknown} unknown>.")
+     "yet replicated,>< {lost} lost< for good{-stranded}>,>< {stranded} stranded,>< {overwritten} "
+     "overwritten< already{-pending}>,>< {pending} to be overwritten,>< {not_acknowledged} not "
+     "acknowledged,>< {unknown} unknown>.")
 NOTE(ACCOUNTING_PARTIAL, FIGURE, "Writes", "There may be more writes, which the journal lacks.")
 #define ITEMS "{table}< ({count} writes{-repeats})>: {keys,}{-exact_keys}< and {more} more>"
 NOTE(LOST_ITEMS, FIGURE, "Lost", ITEMS)
@@ -189,7 +190,7 @@ NOTE(RESURRECTED_ITEM, FIGURE, "Came back",
      "{item}: its delete in {region} found nothing to delete.")
 NOTE(TORN_ITEMS, FIGURE, "Torn", "{kept} was kept, and {missing} was not.")
 NOTE(GRANTED_ITEM, FIGURE, "Twice", "{item}, in {regions}: a lock may be granted twice.")
-NOTE(DEPARTED, WARNING, "Split", "Table {table} in {regions}< comes from a replica that{-regrown}> "
+NOTE(DEPARTED, CAVEAT, "Split", "Table {table} in {regions}< comes from a replica that{-regrown}> "
      "has left its global table<, and lacks at least {count} write[|s] of {others}>.")
 NOTE(MORE_DEPARTED, FIGURE, "Split", "{count} more replica[|s] left too.")
 NOTE(LOSS_BEFORE_WRITE, CAVEAT, "Untested", "{regions} had taken no write before [it was|they "
@@ -399,8 +400,19 @@ NOTE(LIMIT_KEPT, LIMIT, "", "met<: {figure}>")
 NOTE(LIMIT_BROKEN, LIMIT, "", "BROKEN: {figure}")
 NOTE(LIMIT_UNKNOWN, LIMIT, "", "UNKNOWN<: {figure}>")
 NOTE(PASSED, VERDICT, "", "all checks passed<, and {count} limit[ was|s were] met>")
-NOTE(UNLIMITED, VERDICT, "", "{count} missing write[ was|s were] not checked against a limit",
-     "Add {limit}.")
+NOTE(WARNED, VERDICT, "", "<thresholds met{-count}><no threshold was set{-none}>")
+NOTE(UNLIMITED, VERDICT, "", "{-count}<{lost} write[ was|s were] lost>< and {-both}><{overwritten} "
+     "write[ was|s were] overwritten>", "To fail on missing writes, add {limit}.")
+NOTE(UNLIMITED_TORN, VERDICT, "", "{count} transaction[ was|s were] torn")
+NOTE(UNLIMITED_RESURRECTED, VERDICT, "", "{count} deleted item[|s] came back")
+NOTE(UNLIMITED_GRANTED, VERDICT, "", "conditions did not protect {count} item[|s]")
+NOTE(UNLIMITED_REPEATED, VERDICT, "", "{count} write[|s] took effect twice")
+NOTE(UNLIMITED_STRAYS, VERDICT, "", "{count} write[|s] missed [its|their] home Region")
+NOTE(UNLIMITED_HANDLED_TWICE, VERDICT, "", "a function handled {count} change[|s] twice")
+NOTE(UNLIMITED_HANDLED_LOST, VERDICT, "", "a function handled {count} lost change[|s]")
+NOTE(REPLICA_LEFT, VERDICT, "", "{-forced}a replica was forced out of its global table")
+NOTE(CAVEATS, VERDICT, "", "see the {-count}warning[|s] under {labels}")
+NOTE(NOTHING_JUDGED, VERDICT, "", "no write was judged")
 NOTE(LIMITS_BROKEN, VERDICT, "", "{count} limit[ is|s are] broken")
 NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} limit[|s] cannot be judged")
 NOTE(CHECK_FAILED, VERDICT, "", "{check}: {finding}")

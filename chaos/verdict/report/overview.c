@@ -27,6 +27,13 @@ struct phrase overview_date(uint64_t wall_ms)
     return text_phrase("%.10s %s", text_date(wall_ms).text, text_clock(wall_ms).text);
 }
 
+static json_t *as_remark(json_t *note)
+{
+    json_t *copy = json_copy(note);
+    json_object_set_new(copy, "part", json_string("headline"));
+    return copy;
+}
+
 static void add_lines(struct overview *overview, const json_t *all_notes, bool judged)
 {
     json_t *notes cleanup(json_decrefp) = json_array();
@@ -37,6 +44,8 @@ static void add_lines(struct overview *overview, const json_t *all_notes, bool j
                              ? OVERVIEW_FAILOVER
                              : json_get_text(note, "label"),
                          json_get_text(note, "text"));
+        else if (json_get_flag(note, "caveat")) /* the banner points to it */
+            json_array_append_new(notes, as_remark(note));
         else if (!note_has(note, "code", "table_row") && !note_has(note, "code", "more_table_rows"))
             json_array_append(notes, note);
     json_t *lines cleanup(json_decrefp) =
@@ -57,8 +66,9 @@ static void add_lines(struct overview *overview, const json_t *all_notes, bool j
 void overview_init(struct overview *overview, const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
-    bool judged =
-        !evidence->unscripted || outcome->exit != OUTCOME_PASS || outcome->expect_count > 0;
+    static const struct overview_verdict measured = {"plain", "Measured only"},
+                                         warning = {"doubt", "! Passed with a warning"};
+    bool judged = !facts_only_measures(outcome);
     *overview = (struct overview){
         .title = evidence->title != NULL ? evidence->title : outcome->scenario->name,
         .origin = evidence->simulated != NULL
@@ -67,8 +77,9 @@ void overview_init(struct overview *overview, const struct outcome *outcome)
                                     evidence->ongoing ? ", a running cluster" : " run",
                                     overview_date(evidence->began_wall_ms).text,
                                     text_duration(evidence->ended_ns - evidence->began_ns).text),
-        .verdict = judged ? overview_verdicts[outcome->exit]
-                          : (struct overview_verdict){"plain", "Measured only"},
+        .verdict = !judged           ? measured
+                   : outcome->warned ? warning
+                                     : overview_verdicts[outcome->exit],
         .events_heading =
             text_phrase("What happened (%s)", evidence->excerpt ? "UTC" : "time since the start"),
         .rows = json_incref(outcome->table_rows),

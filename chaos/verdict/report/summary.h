@@ -41,6 +41,8 @@ void summary_users(struct summary *summary);
 void summary_accounting(struct summary *summary);
 void summary_missing(struct summary *summary);
 void summary_homes(struct summary *summary);
+/* It comes last, because it looks for caveats among the notes. */
+void summary_verdict(struct summary *summary);
 
 /* summary_doubts.c: says why a figure is a range or unknown, and what to do. */
 void summary_explain(struct summary *summary, const struct scenario_expect *ask);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Which acknowledged writes are missing. A program's writes are named from its list; a built-in
- * workload has only the checkers' figures. The headline counts the writes that are lost for good or
- * overwritten already. Its remarks tell all other harm, so that a line of zeros hides none. */
+ * workload has only the checkers' figures. The headline has the counts that thresholds
+ * judge. Its remarks tell all other harm, so that a line of zeros hides none. */
 
 #include "chaos/verdict/report/summary.h"
 
@@ -27,52 +27,29 @@ static uint32_t count_open(const struct outcome *outcome, uint32_t reasons)
     return count;
 }
 
-static struct range without(const struct outcome *outcome, enum scenario_metric metric,
-                            uint32_t count)
-{
-    struct range range = measure(outcome, metric);
-    range.least -= count;
-    range.most -= count;
-    return range;
-}
-
 static void add_headline(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
     uint32_t stranded = count_open(outcome, LOST_DOWN), pending = count_open(outcome, LOST_PENDING);
-    const struct range lost = without(outcome, METRIC_RPO_COUNT, stranded);
-    struct range age = measure(outcome, METRIC_RPO_TIME);
-    uint64_t oldest_ns = 0;
-    for (uint32_t i = 0; i < outcome->missing.count; i++)
-        if (lost_is_in(&outcome->missing.at[i], LOST_FOR_GOOD))
-            numbers_raise(&oldest_ns, outcome->missing.at[i].age_ns);
-    for (uint32_t i = 0; i < outcome->recalled_count; i++)
-        numbers_raise(&oldest_ns, outcome->recalled[i].age_ns);
-    if (stranded > 0 && age.measured)
-        age = range_of_times(oldest_ns, range_is_exact(age) ? oldest_ns : RTO_UNKNOWN);
+    const struct range lost = measure(outcome, METRIC_RPO_COUNT),
+                       age = measure(outcome, METRIC_RPO_TIME);
     if (range_is_open(lost) && lost.least == 0)
         note_add(summary, NOTE_LOST_UNKNOWN);
     else
         note_add(summary, NOTE_LOST, note_figure(METRIC_RPO_COUNT, lost),
                  lost.least > 0 && age.measured, note_figure(METRIC_RPO_TIME, age));
-    note_add(summary, NOTE_OVERWRITTEN,
-             note_figure(METRIC_LOST_UPDATES, without(outcome, METRIC_LOST_UPDATES, pending)));
-    json_each(note, summary->notes) /* `tidemark rpo` counts these writes too */
-        if (stranded + pending > 0 && note_is_headline(note) && note_has(note, "topics", "missing"))
-            json_object_set_new(note, "listed", json_true());
+    note_add(summary, NOTE_OVERWRITTEN, summary_figure(summary, METRIC_LOST_UPDATES));
     note_add(summary,
              evidence_has_event(outcome->evidence, EVIDENCE_AWS_KEY) ? NOTE_UNREADABLE
                                                                      : NOTE_STRANDED,
              stranded);
-    if (stranded > 0 && count_open(outcome, LOST_FOR_GOOD) > 0)
-        note_add(summary, NOTE_RPO_OF_BOTH, summary_figure(summary, METRIC_RPO_TIME));
     note_add(summary, NOTE_PENDING, pending);
     note_add(summary, NOTE_LOST_UNLISTED, outcome->recalled_count);
 }
 
 /* ---- Writes ---- */
 
-/* Like the headline, the line sets apart what is not lost or overwritten yet. */
+/* The line sets apart what is not lost or overwritten yet. */
 void summary_accounting(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;

@@ -1,0 +1,142 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Compares the measurements with their thresholds, and gives the verdict. The exit code, each form
+ * of the report and the helpers' assertions only pass that verdict on. */
+
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+
+/* ---- Thresholds ---- */
+
+bool judge_has_threshold(const struct outcome *outcome, enum scenario_metric metric)
+{
+    for (uint32_t i = 0; i < outcome->scenario->expect.count; i++)
+        if (outcome->scenario->expect.at[i].metric == metric &&
+            outcome->scenario->expect.at[i].table == NULL)
+            return true;
+    return false;
+}
+
+bool judge_is_incomplete(const struct outcome *outcome)
+{
+    const struct range missing = measure(outcome, METRIC_MISSING);
+    return !range_is_exact(missing) && (missing.gap != NULL || measure_any_write(outcome));
+}
+
+bool judge_needs_complete(const struct outcome *outcome)
+{
+    return outcome->evidence->ongoing && !judge_has_threshold(outcome, METRIC_MISSING) &&
+           !(judge_has_threshold(outcome, METRIC_RPO_COUNT) &&
+             range_is_exact(measure(outcome, METRIC_LOST_UPDATES)));
+}
+
+/* ---- The verdict ---- */
+
+/* A fault that was drawn may hit nothing: it may come in the way of another. */
+static bool is_excused(const struct outcome *outcome, const struct evidence_fault *fault)
+{
+    const struct scenario_fault *asked = scenario_find_fault(outcome->scenario, fault->id);
+    return asked != NULL && asked->drawn;
+}
+
+const struct evidence_fault *judge_dud(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &outcome->evidence->faults[i];
+        if ((fault->refused || !fault->effective) && !is_excused(outcome, fault))
+            return fault;
+    }
+    return NULL;
+}
+
+const struct outcome_check *judge_first_check(const struct outcome *outcome, enum verdict_kind kind)
+{
+    for (uint32_t i = 0; i < outcome->check_count; i++)
+        if (outcome->checks[i].verdict.kind == kind)
+            return &outcome->checks[i];
+    return NULL;
+}
+
+const struct outcome_check *judge_disagreement(const struct outcome *outcome)
+{
+    const struct outcome_check *found = measure_check(outcome, CHECKER_RECOUNT);
+    return outcome->evidence->has_journal && found != NULL && found->verdict.kind == VERDICT_WRONG
+               ? found
+               : NULL;
+}
+
+enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found)
+{
+    return found->result == THRESHOLD_UNKNOWN          ? OUTCOME_UNKNOWN
+           : found->result == THRESHOLD_HOLDS          ? OUTCOME_PASS
+           : measure_is_timing(outcome, found->expect) ? OUTCOME_SLOW
+                                                       : OUTCOME_WRONG;
+}
+
+static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
+{
+    static const uint8_t ranks[] = {
+        [OUTCOME_SLOW] = 1, [OUTCOME_UNKNOWN] = 2, [OUTCOME_WRONG] = 3, [OUTCOME_HARNESS] = 4};
+    return ranks[b] > ranks[a] ? b : a;
+}
+
+static enum outcome_exit result_of_thresholds(const struct outcome *outcome)
+{
+    enum outcome_exit result = OUTCOME_PASS;
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        result = graver(result, judge_limit(outcome, &outcome->expects[i]));
+    return result;
+}
+
+static enum outcome_exit result_of_checks(const struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    if (evidence->harness != NULL || judge_disagreement(outcome) != NULL ||
+        judge_dud(outcome) != NULL)
+        return OUTCOME_HARNESS;
+    if (judge_first_check(outcome, VERDICT_WRONG) != NULL)
+        return OUTCOME_WRONG;
+    if (judge_first_check(outcome, VERDICT_UNKNOWN) != NULL ||
+        (judge_needs_complete(outcome) && judge_is_incomplete(outcome)))
+        return OUTCOME_UNKNOWN;
+    bool slow = evidence->stopped != NULL;
+    for (uint32_t i = 0; i < evidence->phase_count; i++)
+        slow |= evidence->phases[i].timed_out;
+    return slow ? OUTCOME_SLOW : OUTCOME_PASS;
+}
+
+enum outcome_exit judge_with_checks(const struct outcome *outcome)
+{
+    return graver(result_of_thresholds(outcome), result_of_checks(outcome));
+}
+
+/* Writes outside the journal can meet a threshold. Without one, they leave nothing to report. */
+bool judge_is_empty(const struct outcome *outcome)
+{
+    uint64_t kept = outcome->expect_count > 0 ? outcome->accounting.all.counts[ACCOUNTING_KEPT] : 0;
+    return outcome->evidence->ongoing &&
+           outcome->evidence->tally.promised + kept + outcome->users.good + outcome->users.bad == 0;
+}
+
+/* A run must pass its checks too. A live report answers only what its user has asked, so a check
+ * that does not pass is a warning there. */
+static enum outcome_exit verdict_of(const struct outcome *outcome)
+{
+    if (!outcome->evidence->ongoing)
+        return judge_with_checks(outcome);
+    return graver(result_of_thresholds(outcome),
+                  judge_is_empty(outcome) ? OUTCOME_UNKNOWN : OUTCOME_PASS);
+}
+
+void judge_thresholds(struct outcome *outcome)
+{
+    const struct scenario_expects *thresholds = &outcome->scenario->expect;
+    outcome->expects = arena_array(&outcome->arena, struct outcome_expect, thresholds->count + 1);
+    outcome->expect_count = thresholds->count;
+    for (uint32_t i = 0; i < thresholds->count; i++) {
+        struct outcome_expect *found = &outcome->expects[i];
+        found->expect = &thresholds->at[i];
+        found->range = measure_expect(outcome, found->expect);
+        found->result = range_compare(found->range, found->expect);
+    }
+    outcome->exit = verdict_of(outcome);
+}

@@ -4,6 +4,7 @@
 
 #include <ctype.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
@@ -330,6 +331,18 @@ static void invocation_deinit(struct invocation *invocation)
     config_options_deinit(&invocation->settings);
 }
 
+/* Returns the least exit code above 0, so a failure comes before an unknown result. */
+static int run_for_each_table(struct invocation *invocation)
+{
+    int gravest = EXIT_DONE;
+    json_each(table, invocation->tables) {
+        invocation->table = json_string_value(table);
+        int code = invocation->command->run(invocation);
+        gravest = gravest == EXIT_DONE || (code != EXIT_DONE && code < gravest) ? code : gravest;
+    }
+    return gravest;
+}
+
 static int run(const struct command *head, struct invocation *invocation)
 {
     const struct option_words *words = &invocation->words;
@@ -338,6 +351,8 @@ static int run(const struct command *head, struct invocation *invocation)
     int code = row->route != NULL ? take_words(invocation) : EXIT_DONE;
     if (code != EXIT_DONE)
         return code;
+    if (invocation->tables != NULL && row->run != report_command)
+        return run_for_each_table(invocation);
     return row->run != NULL ? row->run(invocation) : command_send(invocation, NULL, NULL);
 }
 

@@ -355,7 +355,7 @@ const struct command command_table[] = {
      "`tidemark help wait writes` and `tidemark help wait triggers` describe the other verbs.\n\n"
      "Exit code: 0 converged, 1 a replica still lacks something, 2 not understood or\n"
      "no cluster, 3 there is no such table, or a Region did not answer.",
-     OPTIONS({"table", "NAME", "Only this table", MEMBER(table)},
+     OPTIONS({"table", "NAME", "Only this table; repeatable", MEMBER(tables)},
              {"regions", "A,B", "Only among these Regions, such as the survivors", MEMBER(regions)},
              {"timeout", "TIME", "Give up after it (default: 30s); 0s looks once", MEMBER(wait)}),
      .run = wait_command,
@@ -374,7 +374,7 @@ const struct command command_table[] = {
      "converged` first, for the writes of other Regions.\v"
      "Exit code: 0 caught up, 1 a trigger is behind, 2 not understood or no cluster,\n"
      "3 no trigger is enabled, or a stream was not read to its end.",
-     OPTIONS({"table", "NAME", "Only those of this table", MEMBER(table)},
+     OPTIONS({"table", "NAME", "Only those of this table; repeatable", MEMBER(tables)},
              {"regions", "A,B", "Only those of these Regions", MEMBER(regions)},
              {"timeout", "TIME", "Give up after it (default: 30s)", MEMBER(wait)}),
      .run = wait_triggers_command},
@@ -429,7 +429,7 @@ const struct command command_table[] = {
      "Overwritten writes do not change the exit code.",
      OPTIONS({"from", "REGION", "Only this Region, and the missing writes made in it",
               MEMBER(from)},
-             {"table", "NAME", "Only this table", MEMBER(table)},
+             {"table", "NAME", "Only this table; repeatable", MEMBER(tables)},
              {"since", "TIME", "Only the missing writes of the last 90s, 10m, 2h", MEMBER(since)}),
      .run = rpo_command},
 

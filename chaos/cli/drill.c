@@ -61,7 +61,7 @@ static const struct option_row options[] = {
     {.help = "Expectations (at most):", .group = 4},
     {"strays", "N", "Writes outside a home that serves (default: 0)", THRESHOLD},
     {"routed", NULL, "The writes must show that routing by home rules works", MEMBER(plan.routed)},
-    {"rpo", "N|TIME", "Acknowledged writes that are lost with the Region, or the oldest one's age",
+    {"rpo", "N|TIME", "Acknowledged writes that only the lost Region has, or the oldest one's age",
      THRESHOLD, .abbreviations = {"r"}},
     {"missing", "N", "Acknowledged writes that are lost or overwritten", THRESHOLD},
     {"failover", "TIME", "The failover time: the longest wait for a write", THRESHOLD},

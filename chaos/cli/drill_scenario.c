@@ -44,8 +44,10 @@ static json_t *limits_of(const struct drill_plan *plan, const struct config *con
         {METRIC_FAILOVER, given(plan, METRIC_FAILOVER, NULL)},
         {METRIC_ERROR_SPAN, given(plan, METRIC_ERROR_SPAN, NULL)},
         {METRIC_UNRETRIED, given(plan, METRIC_UNRETRIED, NULL)},
-        {METRIC_RPO_COUNT, given(plan, METRIC_RPO_COUNT, NULL)},
-        {METRIC_RPO_TIME, given(plan, METRIC_RPO_TIME, NULL)},
+        /* A Region that keeps its disk loses nothing in the end, so judge the outage itself. */
+        {plan->disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT,
+         given(plan, METRIC_RPO_COUNT, NULL)},
+        {plan->disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, given(plan, METRIC_RPO_TIME, NULL)},
         {METRIC_MISSING, given(plan, METRIC_MISSING, NULL)},
     };
     json_t *limits = json_object();

@@ -2669,6 +2669,7 @@ components:
           items: {type: string}
           description: The keys of the measurements that it limits, or whose range or unknown value it explains. Absent
             if there are none.
+        caveat: {type: boolean, description: "True of a warning that keeps a pass from being green, and otherwise absent."}
         at_ns: {type: integer, description: "The time of an event, in nanoseconds since the judged time began."}
         result: {$ref: "#/components/schemas/Result", description: "Of a limit, the result that it alone would give."}
         listed: {type: boolean, const: true, description: Present if it only sums up writes that `/v1/lost` lists.}

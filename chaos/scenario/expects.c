@@ -69,7 +69,7 @@ static bool read_limit(enum scenario_metric metric, struct bytes text, double *r
     if (unit == METRIC_UNIT_NUMBER)
         return value_number(text, ret) ||
                (text.len > 0 && text.at[text.len - 1] == '%' && value_share(text, ret));
-    if (metric == METRIC_RPO_TIME && value_number(text, ret)) {
+    if (strstr(scenario_metric_name(metric), "_seconds") != NULL && value_number(text, ret)) {
         *ret *= 1e9; /* its name has the unit */
         return true;
     }

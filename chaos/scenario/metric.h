@@ -136,6 +136,13 @@
            .option = "error-span")                                                                 \
     METRIC(UNRETRIED, "unretried", NUMBER, 0, run, unretried, NO_SERVICE,                          \
            "The bad writes that had no retry", .option = "unretried")                              \
+    METRIC(STRANDED_COUNT, "stranded_count", NUMBER, BY_TABLE, keyed, stranded,                    \
+           PROGRAMS("it is counted only for a program (`kind: exec`): use rpo_count"),             \
+           "The writes that no other Region had while their own was dead, and the lost ones",      \
+           .option = "rpo")                                                                        \
+    METRIC(STRANDED_TIME, "stranded_seconds", TIME, BY_TABLE, keyed, stranded,                     \
+           PROGRAMS("it is measured only for a program (`kind: exec`): use rpo_seconds"),          \
+           "The age of the oldest stranded write when its Region went down", .option = "rpo")      \
     METRIC(ROUTED, "routed", BOOL, BY_TABLE, keyed, routed, HOMES,                                 \
            "Whether the writes have shown that every home rule, move and failback is followed",    \
            .option = "routed")
@@ -162,6 +169,10 @@ const char *scenario_metric_name(enum scenario_metric metric);
 /* The name for people. */
 const char *scenario_metric_label(enum scenario_metric metric);
 bool scenario_metric_is_of_homes(enum scenario_metric metric);
+static inline bool scenario_metric_is_stranded(enum scenario_metric metric)
+{
+    return metric == METRIC_STRANDED_COUNT || metric == METRIC_STRANDED_TIME;
+}
 /* Why no run of this scenario's workload and mode has the figure; NULL: one may. */
 const char *scenario_never_measured(const struct scenario *scenario, enum scenario_metric metric);
 

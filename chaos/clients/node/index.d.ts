@@ -380,6 +380,8 @@ export interface TableRow extends Pick<ReportAnswer, 'figures' | 'bounds' | 'rea
 
 export interface ReportAnswer {
   by_table: TableRow[];
+  exit_code: number;
+  conclusion: 'pass' | 'warning' | 'measured' | 'wrong' | 'unknown' | 'slow';
   verdict: string;
   headline: string;
   summary: string[];

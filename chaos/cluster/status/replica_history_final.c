@@ -279,15 +279,16 @@ static void list_absences(const struct replica_history *replicas, const struct r
     uint32_t cap = 0;
     for (uint8_t i = 0; i < cluster->region_count; i = scenario_next_data(cluster, i)) {
         const struct replica_copy *dead = table->copies[i] ? table->copies[i]->before : NULL;
-        if (dead == NULL || dead->others_heard == 0)
-            continue;
-        struct vv *knew = arena_array(arena, struct vv, dead->log_count);
-        for (uint32_t j = 0; j < dead->log_count; j++)
-            knew[j] = dead->logs[j].others_knew;
-        to->absences =
-            arena_grow(arena, to->absences, to->absence_count, &cap, sizeof(*to->absences));
-        to->absences[to->absence_count++] =
-            (struct final_absence){cluster->region[i].id, dead->first_ns, knew, dead->log_count};
+        for (; dead != NULL; dead = dead->before) {
+            if (was_removed(dead))
+                continue;
+            struct vv *knew = arena_array(arena, struct vv, dead->log_count);
+            for (uint32_t j = 0; j < dead->log_count; j++)
+                knew[j] = dead->logs[j].others_knew;
+            *arena_add(arena, to->absences, to->absence_count, cap) =
+                (struct final_absence){cluster->region[i].id, dead->first_ns, knew, dead->log_count,
+                                       .unheard = dead->others_heard == 0 && dead->replicas != 0};
+        }
     }
 }
 

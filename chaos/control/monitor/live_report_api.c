@@ -189,7 +189,7 @@ static bool read_limits(struct control_request *request, enum scenario_metric me
     if (control_query(request, key.text).at == NULL)
         key = text_phrase("max_%s", scenario_metric_label(metric));
     for (size_t i = 0; (value = query_at(request, key.text, i)).at != NULL; i++) {
-        if (info->option == NULL ||
+        if (info->option == NULL || scenario_metric_is_stranded(metric) ||
             (scenario_metric_is_of_homes(metric) && metric != METRIC_STRAYS))
             return control_refuse(request, 400, "max_%s: only a scenario can limit it", info->name);
         if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))

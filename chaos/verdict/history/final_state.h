@@ -68,11 +68,12 @@ struct final_holder {
     uint32_t log_count;
 };
 
-struct final_absence {      /* the time before a Region's last restart */
+struct final_absence {      /* the time before one of a Region's restarts */
     uint16_t region;        /* its id */
     uint64_t since_ns;      /* the process that died has had the table since then */
     struct vv *others_knew; /* by partition: which of its writes they had meanwhile */
     uint32_t log_count;
+    bool unheard; /* no other replica answered meanwhile, so `others_knew` is not known */
 };
 
 struct final_item {
@@ -119,7 +120,7 @@ struct final_state {
     uint64_t serving;   /* the survivors */
     uint64_t strangers; /* of a strong table: the Regions that are known to be no members */
     uint64_t refilled;  /* likewise: the Regions that have got over all their losses */
-    /* Only the timeline of a drill reads these, so they are not saved. */
+    /* Each Region's latest comes first. Releases up to 0.5.0 saved only that one. */
     struct final_absence *absences;
     uint32_t absence_count;
     /* Whether `items` holds every row of the survivors, read after the program's last request. In

@@ -93,6 +93,8 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
     enum api_error error = tail->head.error;
     bool writes = row->kind != OP_KIND_COUNT && op_writes(row->kind);
     bool done = row->outcome == JOURNAL_DONE, refused = row->outcome == JOURNAL_NOT_DONE;
+    tally->restored |= !refused && (row->kind == OP_RESTORE_BACKUP ||
+                                    row->kind == OP_RESTORE_TIME || row->kind == OP_START_IMPORT);
     if (row->loader) {
         tally->loaded |= writes;
         return;

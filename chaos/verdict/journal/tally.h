@@ -33,6 +33,7 @@ struct journal_tally {
     uint16_t refused_table;      /* of the first of them, as in history_op */
     uint64_t unprocessed;        /* as in struct tail_table */
     bool sampled;                /* some reads returned items that the journal does not name */
+    bool restored;               /* a restore or an import may have filled a table */
     bool loaded; /* the table loader has written; its requests are in no other member */
     bool has_gap, full;
     bool too_many; /* for the history (history.h); that is a gap too */

@@ -177,6 +177,45 @@ static void add_log(const struct evidence *evidence, const struct final_numbers 
     sums->newest += count_unnamed(named, newest > before ? newest : before, log->last);
 }
 
+/* Whether a copy that had the log's first missing write stopped serving within the span. */
+static bool was_lost_in_span(const struct evidence *evidence, const struct final_state *final,
+                             const struct final_numbers *log)
+{
+    uint64_t first = version_epoch_base(log->epoch) + log->held + 1;
+    for (uint32_t i = 0; i < final->holder_count; i++) {
+        const struct final_holder *holder = &final->holders[i];
+        if (holder->at_ns >= evidence->began_ns && log->partition < holder->log_count &&
+            vv_ask(&holder->logs[log->partition].known, log->origin, first) == VV_YES)
+            return true;
+    }
+    for (uint32_t i = 0; i < evidence->disk_loss_count && final->holder_count == 0; i++) {
+        const struct evidence_loss *loss = &evidence->disk_losses[i];
+        if (loss->at_ns >= evidence->began_ns &&
+            evidence->scenario->cluster.region[loss->region].id == log->origin)
+            return true;
+    }
+    for (uint32_t i = 0; i < final->removal_count; i++)
+        if (final->removals[i].at_ns >= evidence->began_ns &&
+            evidence->scenario->cluster.region[final->removals[i].region].id == log->origin)
+            return true;
+    return false;
+}
+
+/* Whether --since has cut off the oldest writes of a loss: the survivors lack a number below the
+ * first one that the journal names. */
+static bool is_loss_cut_off(const struct evidence *evidence, const struct final_state *final,
+                            const struct named *named)
+{
+    for (uint32_t i = 0; i < final->number_count; i++) {
+        const struct final_numbers *log = &final->numbers[i];
+        if (!evidence_leaves_out(evidence, log->origin) &&
+            (named[i].count > 0 ? named[i].at[0] > log->held + 1
+                                : log->last > log->held && was_lost_in_span(evidence, final, log)))
+            return true;
+    }
+    return false;
+}
+
 /* ---- Their classes ---- */
 
 static bool has_complete_ledger(const struct evidence *evidence)
@@ -285,6 +324,8 @@ static void account_table(struct books *books, const struct versions_table *tabl
     for (uint32_t i = 0; i < final->number_count; i++)
         if (!evidence_leaves_out(evidence, final->numbers[i].origin))
             add_log(evidence, &final->numbers[i], &sums->named[i], sums);
+    if (evidence->recent && is_loss_cut_off(evidence, final, sums->named))
+        add_gap(books, GAP_LOSS_CUT_OFF, name, 0);
     if (evidence->resumed && !evidence->recent)
         account_earlier(books, final, &sums->earlier, name, counts);
     uint64_t direct = account_direct(books, final, &sums->direct, name, counts);

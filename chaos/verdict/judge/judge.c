@@ -340,6 +340,7 @@ void outcome_judge(const struct evidence *evidence, uint64_t (*now_ns)(void), st
     judge_gaps(outcome);
     accounting_fill(outcome);
     measure_tables(outcome);
+    measure_delayed(outcome);
     measure_service(outcome);
     measure_homes(outcome);
     measure_users(outcome);

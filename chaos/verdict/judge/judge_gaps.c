@@ -18,6 +18,20 @@ static void add_event(struct outcome *outcome, const char *event, enum gap_kind 
     add_if(text != NULL, outcome, (struct gap){kind, .text = text});
 }
 
+/* Whether the missing writes stand for all that a lost table held. They do only if nothing but the
+ * judged requests can have filled it. */
+static bool lists_all_writes(const struct outcome *outcome, const struct evidence_table *table)
+{
+    const struct evidence *evidence = outcome->evidence;
+    if (evidence->tally.loaded || evidence->tally.restored || evidence->recent ||
+        evidence->later_ns > 0 || table->final.began_with_items)
+        return false;
+    for (uint32_t i = 0; i < outcome->missing.count; i++)
+        if (strcmp(outcome->missing.at[i].table, table->name) == 0)
+            return true;
+    return false;
+}
+
 static void add_tables(struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
@@ -33,7 +47,7 @@ static void add_tables(struct outcome *outcome)
                outcome,
                (struct gap){GAP_TABLE_UNTRACED, table->name, table->regions,
                             .text = evidence->region_rpo_why});
-        add_if(emptied && outcome->missing.count == 0, outcome,
+        add_if(emptied && !lists_all_writes(outcome, table), outcome,
                (struct gap){GAP_TABLE_EMPTIED, table->name, .regions = table->regions});
     }
 }

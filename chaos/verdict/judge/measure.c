@@ -320,7 +320,9 @@ struct range measure_expect(const struct outcome *outcome, const struct scenario
         return range_unknown(RANGE_NOT_OF_WORKLOAD);
     if (expect->table != NULL && metric != METRIC_ROUTED)
         return gaps_widen_table(&outcome->gaps, expect->table, metric,
-                                measure_of_table(outcome, expect->table, metric));
+                                scenario_metric_is_stranded(metric)
+                                    ? measure_of_stranded(outcome, expect)
+                                    : measure_of_table(outcome, expect->table, metric));
     if (metric == METRIC_FAILOVER && outcome_has_service(outcome))
         metric = METRIC_USER_OUTAGE; /* both come from the switch's log, and share its gaps */
     return gaps_widen(&outcome->gaps, metric, measure_without_gaps(outcome, expect));

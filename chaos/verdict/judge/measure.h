@@ -77,11 +77,18 @@ bool measure_selects(const struct scenario_expect *expect, uint8_t region, enum 
 /* measure_tables.c */
 /* Fills outcome->tables, except for the waits, which measure_service adds. */
 void measure_tables(struct outcome *outcome);
+void measure_count_write(struct table_count *count, bool doubtful, uint64_t age_ns);
+/* The count, or for a metric of time the greatest age. */
+struct range measure_count_range(struct table_count count, enum scenario_metric metric,
+                                 enum range_reason why);
 /* All zero for a table that the program has not used. */
 const struct table_figures *measure_find_table(const struct outcome *outcome, const char *name);
 /* Measures a metric with the flag BY_TABLE, other than `routed`. It does not look at the gaps. */
 struct range measure_of_table(const struct outcome *outcome, const char *name,
                               enum scenario_metric metric);
+
+/* measure_stranded.c: adds the delayed writes to outcome->tables. */
+void measure_delayed(struct outcome *outcome);
 
 /* measure_service.c */
 /* Fills outcome->rto and outcome->failover. */

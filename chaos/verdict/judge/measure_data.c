@@ -218,8 +218,14 @@ struct range measure_of_rpo(const struct outcome *outcome, const struct scenario
     struct range range = with_doubtful(outcome, value, CHECKER_RPO, COUNT_UNJUDGED);
     if (metric == METRIC_RPO_ITEMS)
         return range_sum(range, with_doubtful(outcome, 0, CHECKER_RPO, COUNT_UNJUDGED_ITEMS));
-    if (metric != METRIC_RPO_COUNT && !range_is_exact(range))
-        range.most = INFINITY; /* any doubtful write may be the oldest, or large */
+    if (metric == METRIC_RPO_COUNT || range_is_exact(range))
+        return range;
+    /* Only a program's doubtful writes are listed, with their ages. */
+    bool listed =
+        metric == METRIC_RPO_TIME && outcome->tables != NULL && outcome->versions->named_twice == 0;
+    range.most = listed ? value : INFINITY;
+    for (uint32_t i = 0; i < outcome->table_count; i++)
+        range.most = fmax(range.most, (double)outcome->tables[i].lost.perhaps_oldest_ns);
     return range;
 }
 

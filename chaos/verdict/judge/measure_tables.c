@@ -5,6 +5,31 @@
 #include "chaos/verdict/history/items.h"
 #include "chaos/verdict/judge/measure.h"
 
+void measure_count_write(struct table_count *count, bool doubtful, uint64_t age_ns)
+{
+    count->least += !doubtful;
+    count->most++;
+    numbers_raise(&count->oldest_ns, doubtful ? 0 : age_ns);
+    numbers_raise(&count->perhaps_oldest_ns, age_ns);
+}
+
+struct range measure_count_range(struct table_count count, enum scenario_metric metric,
+                                 enum range_reason why)
+{
+    return scenario_metric_info(metric)->unit == METRIC_UNIT_TIME
+               ? range_between((double)count.oldest_ns, (double)count.perhaps_oldest_ns, why)
+               : range_between(count.least, count.most, why);
+}
+
+/* If no event is known to have taken a doubtful write, it may have been lost at any time. */
+static uint64_t age_of(const struct outcome *outcome, const struct missing_write *write)
+{
+    if (!write->doubtful || write->age_ns > 0 || write->lost_ns != 0)
+        return write->age_ns;
+    return numbers_since(outcome->history.ops[write->op].return_ns,
+                         outcome->evidence->ended_ns + outcome->evidence->later_ns);
+}
+
 void measure_tables(struct outcome *outcome)
 {
     if (outcome->versions == NULL)
@@ -23,19 +48,14 @@ void measure_tables(struct outcome *outcome)
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
         const struct missing_write *write = &outcome->missing.at[i];
         struct table_figures *table = &outcome->tables[outcome->history.ops[write->op].table];
-        struct table_count *count = missing_is_rpo(write) ? &table->lost : &table->overwritten;
-        count->least += !write->doubtful;
-        count->most++;
-        if (missing_is_rpo(write) && !write->doubtful)
-            numbers_raise(&table->oldest_lost_ns, write->age_ns);
+        measure_count_write(missing_is_rpo(write) ? &table->lost : &table->overwritten,
+                            write->doubtful, age_of(outcome, write));
     }
     for (uint32_t i = 0; i < outcome->recalled_count; i++) {
         const struct proven_loss *loss = &outcome->recalled[i];
         struct table_figures *table =
             &outcome->tables[versions_find_name(outcome->versions, bytes_text(loss->table))];
-        table->lost.least++;
-        table->lost.most++;
-        numbers_raise(&table->oldest_lost_ns, loss->age_ns);
+        measure_count_write(&table->lost, false, loss->age_ns);
     }
 }
 
@@ -64,10 +84,8 @@ struct range measure_of_table(const struct outcome *outcome, const char *name,
     const struct table_figures *table = measure_find_table(outcome, name);
     enum range_reason why =
         outcome->missing.maybe_read > 0 ? RANGE_MAYBE_READ : RANGE_WRITES_IN_DOUBT;
-    const struct range lost = range_between(table->lost.least, table->lost.most, why),
-                       overwritten =
-                           range_between(table->overwritten.least, table->overwritten.most, why);
-    double age_ns = (double)table->oldest_lost_ns;
+    const struct range lost = measure_count_range(table->lost, metric, why),
+                       overwritten = measure_count_range(table->overwritten, metric, why);
     if (metric == METRIC_FAILOVER)
         return failover_of(&table->waits);
     if (!table->written)
@@ -75,9 +93,7 @@ struct range measure_of_table(const struct outcome *outcome, const char *name,
     if (measure_figure(outcome, CHECKER_RPO, COUNT_RPO_COUNT) == UINT64_MAX ||
         outcome->versions->named_twice > 0)
         return range_unknown(RANGE_LOSSES_UNCOUNTED);
-    if (metric == METRIC_RPO_TIME) /* any doubtful write may be the oldest */
-        return range_between(age_ns, range_is_exact(lost) ? age_ns : INFINITY, why);
-    return metric == METRIC_RPO_COUNT      ? lost
+    return metric == METRIC_MISSING        ? range_sum(lost, overwritten)
            : metric == METRIC_LOST_UPDATES ? overwritten
-                                           : range_sum(lost, overwritten);
+                                           : lost;
 }

@@ -61,12 +61,13 @@ enum outcome_exit {
 };
 
 struct table_count {
-    uint32_t least, most; /* without and with the doubtful writes */
+    uint32_t least, most;                  /* without and with the doubtful writes */
+    uint64_t oldest_ns, perhaps_oldest_ns; /* likewise, the greatest age */
 };
 
 struct table_figures { /* of all tables of one name */
     struct table_count lost, overwritten;
-    uint64_t oldest_lost_ns;
+    struct table_count delayed; /* stranded, but not lost */
     struct failover_table waits;
     bool written; /* it acknowledged a write */
 };

@@ -19,6 +19,7 @@ enum range_reason {
     RANGE_PARTLY_MEASURED,
     RANGE_LOSSES_UNCOUNTED,
     RANGE_WRITES_IN_DOUBT,
+    RANGE_DOWNTIME_UNSEEN,
     RANGE_MAYBE_READ, /* a client reset its connection after a response */
     RANGE_PERHAPS_REPEATED,
     RANGE_TRANSACTIONS_STRADDLE,

@@ -32,6 +32,8 @@ NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{count}")
 
 NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and count[s|] as lost "
      "until [its|their] Region comes back.", "End the fault, and ask again.")
+NOTE(WERE_STRANDED, REMARK, "", "{count} write[ was|s were] stranded in a Region while it was down. "
+     "Without its return, the RPO would have been {rpo}.")
 NOTE(UNREADABLE, REMARK, "", "{count} write[ is|s are] in no replica that serves, and "
      "count[s|] as lost.")
 NOTE(PENDING, REMARK, "", "{count} write[|s] will be overwritten, and [is|are] counted already.")
@@ -173,6 +175,8 @@ NOTE(ITEMS_NOW, FIGURE, "Lost", "{-count}Of these items,< {gone} [is|are] gone,>
 NOTE(STRANDED_ITEMS, FIGURE, "Stranded", ITEMS)
 NOTE(HELD_BY, FIGURE, "Stranded",
      "only in< one or more of{-some}> {holders}< or a witness{-or_witness}>")
+NOTE(LOSS_CUT_OFF, CAVEAT, "Not counted",
+     "The loss may also have taken writes to table {table} from before the time that was judged.")
 NOTE(IN_FORCED_OUT, FIGURE, "Lost", "A forced-out replica may still have the missing items.")
 NOTE(OVERWRITTEN_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a write that had not seen it")
 NOTE(LATE_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a request that its client had given up")
@@ -312,7 +316,11 @@ DOUBT(NO_QUORUM, "A Region without a quorum may hold the doubtful writes.", "Sta
 DOUBT(ON_THEIR_WAY, "Writes of a lost replica are still on their way.", "Ask again shortly.")
 DOUBT(WRITES_IN_DOUBT, "The Regions cannot tell whether the doubtful writes are missing.",
       "Bring all Regions back before the end, or read these items yourself.")
-DOUBT(TABLE_EMPTIED, "Table {table} is lost, and the writes of its items are not known.",
+DOUBT(DOWNTIME_UNSEEN, "It is not known what the other Regions had during an outage.",
+      "Kill the Region for a second or more while another one serves, and do not pause it.")
+DOUBT(AGE_CUT_OFF, "The oldest lost write may be from before the time that was judged.",
+      "Choose a --since that reaches back to the last write that was replicated.")
+DOUBT(TABLE_EMPTIED, "Table {table} is lost, and may have had items that no judged write made.",
       "Count all its items as lost, and give it a replica.")
 DOUBT(LOSSES_UNCOUNTED, "The losses could not be counted<: {why}>.", "Read the page's checks.")
 DOUBT(NOT_OF_WORKLOAD, "This workload has no figure {metric}<: {why}>.",

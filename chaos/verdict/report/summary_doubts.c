@@ -44,6 +44,8 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
         return note_add(summary, NOTE_LOSSES_UNCOUNTED, gap->text);
     case GAP_TABLE_EMPTIED:
         return note_add(summary, NOTE_TABLE_EMPTIED, gap->table);
+    case GAP_LOSS_CUT_OFF:
+        return note_add(summary, NOTE_AGE_CUT_OFF);
     case GAP_STORE_GONE:
         return note_add(summary, NOTE_STORE_GONE, facts_regions_json(outcome, gap->regions));
     case GAP_REPLICA_UNHEARD:
@@ -215,6 +217,7 @@ static void explain_homes(struct summary *summary, enum scenario_metric metric, 
 
 /* The reasons whose note has no argument. */
 static const enum note_code plain_notes[RANGE_REASON_COUNT] = {
+    [RANGE_DOWNTIME_UNSEEN] = NOTE_DOWNTIME_UNSEEN,
     [RANGE_MAYBE_READ] = NOTE_MAYBE_READ,
     [RANGE_PERHAPS_REPEATED] = NOTE_PERHAPS_REPEATED,
     [RANGE_TRANSACTIONS_STRADDLE] = NOTE_TRANSACTIONS_STRADDLE,

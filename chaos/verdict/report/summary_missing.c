@@ -47,6 +47,19 @@ static void add_headline(struct summary *summary)
     note_add(summary, NOTE_LOST_UNLISTED, outcome->recalled_count);
 }
 
+/* Tells the figures that a drill's --rpo has judged, as the headline may have lost nothing. */
+static void add_stranded(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    bool asked = false;
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        asked |= scenario_metric_is_stranded(outcome->expects[i].expect->metric);
+    if (asked &&
+        measure(outcome, METRIC_STRANDED_COUNT).least > measure(outcome, METRIC_RPO_COUNT).least)
+        note_add(summary, NOTE_WERE_STRANDED, summary_figure(summary, METRIC_STRANDED_COUNT),
+                 summary_figure(summary, METRIC_STRANDED_TIME));
+}
+
 /* ---- Writes ---- */
 
 /* The line sets apart what is not lost or overwritten yet. */
@@ -261,6 +274,8 @@ static void add_scope(struct summary *summary)
                  note_duration(evidence->recent ? evidence->ended_ns - evidence->began_ns : 0));
     else if (evidence->recent)
         note_add(summary, NOTE_ONLY_RECENT, note_duration(evidence->ended_ns - evidence->began_ns));
+    const struct gap *cut = gaps_find(&outcome->gaps, GAP_LOSS_CUT_OFF);
+    note_add(summary, NOTE_LOSS_CUT_OFF, cut != NULL ? cut->table : NULL);
     if (evidence->resumed && !evidence->recent)
         note_add(summary, NOTE_ONLY_SINCE_START);
     if (evidence->left_out_regions != 0)
@@ -279,6 +294,7 @@ void summary_missing(struct summary *summary)
 {
     struct outcome *outcome = summary->outcome;
     add_headline(summary);
+    add_stranded(summary);
     add_tables(summary);
     add_writes(summary);
     add_findings(summary, MISSING_RESURRECTED, NOTE_RESURRECTED);

@@ -99,7 +99,7 @@ static bool is_limited(const struct outcome *outcome, enum scenario_metric metri
         const struct scenario_expect *expect = outcome->expects[i].expect;
         uint8_t limited = expect->metric;
         bool of_rpo = limited == METRIC_RPO_ITEMS || limited == METRIC_RPO_TIME ||
-                      limited == METRIC_RPO_BYTES;
+                      limited == METRIC_RPO_BYTES || scenario_metric_is_stranded(limited);
         if ((limited == metric || limited == METRIC_MISSING ||
              (of_rpo && metric == METRIC_RPO_COUNT)) &&
             (expect->table == NULL || (table != NULL && strcmp(table, expect->table) == 0)))

@@ -30,6 +30,7 @@ struct known { /* an entry of a vector */
 struct absence { /* one partition of a final_absence */
     const char *region;
     uint64_t since_ns, partition;
+    bool unheard;
 };
 
 struct version_members {
@@ -127,6 +128,7 @@ static const struct line_field absence_fields[] = {
     {LINE_OF(absence, region), .type = LINE_TEXT, .required = true},
     {LINE_OF(absence, since_ns), .type = LINE_MOMENT},
     {LINE_OF(absence, partition), .type = LINE_U64},
+    {LINE_OF(absence, unheard), .type = LINE_BOOL},
     {0},
 };
 static const struct line_field item_fields[] = {
@@ -229,8 +231,9 @@ static void write_absence(struct saved_sink *sink, const struct final_absence *f
 {
     for (uint32_t i = 0; i < from->log_count; i++) {
         const struct vv *knew = &from->others_knew[i];
-        write_line(sink, ABSENCE,
-                   &(struct absence){region_id_name(from->region), from->since_ns, i});
+        write_line(
+            sink, ABSENCE,
+            &(struct absence){region_id_name(from->region), from->since_ns, i, from->unheard});
         for (uint32_t j = 0; j < knew->count; j++)
             write_known(sink, knew->at[j].origin, knew->at[j].seq, false);
     }
@@ -433,7 +436,8 @@ static bool read_absence(struct final_reading *reading, struct final_state *to)
     if (!take_fields(reading, &line))
         return false;
     const struct final_absence begun = {.region = region_id_find(bytes_text(line.region)),
-                                        .since_ns = line.since_ns};
+                                        .since_ns = line.since_ns,
+                                        .unheard = line.unheard};
     if (line.partition == 0 || to->absence_count == 0)
         to->absences = append(reading, to->absences, &to->absence_count, &begun, sizeof(begun));
     struct final_absence *last = &to->absences[to->absence_count - 1];

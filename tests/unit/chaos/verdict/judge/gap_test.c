@@ -5,7 +5,8 @@
 
 #include "tests/lib/outcome_make.h"
 
-#define SIZES " rpo_seconds rpo_bytes "
+#define STRANDED " stranded_count stranded_seconds "
+#define SIZES STRANDED " rpo_seconds rpo_bytes "
 #define COUNTS " rpo_count rpo_items missing "
 #define LOSSES SIZES COUNTS " lost_updates lost_other "
 #define FINDINGS " resurrected torn_transactions granted_twice repeated_writes "
@@ -34,11 +35,12 @@ static const struct {
     [GAP_TABLE_UNREADABLE] = {.note = "key_lost", SIZES COUNTS " lost_other "},
     [GAP_TABLE_UNTRACED] = {.note = "losses_uncounted", LOSSES FINDINGS},
     [GAP_TABLE_EMPTIED] = {.note = "table_emptied", SIZES COUNTS},
+    [GAP_LOSS_CUT_OFF] = {.note = "age_cut_off", " rpo_seconds "},
     [GAP_STORE_GONE] = {.note = "store_gone", LOSSES},
     [GAP_REPLICA_UNHEARD] = {.note = "replica_unheard", LOSSES},
     [GAP_DIRECT_MISSING] = {.note = "direct_missing", SIZES FINDINGS, .from_1_to_4 = COUNTS},
     [GAP_DIRECT_UNSETTLED] = {.note = "direct_unsettled", FINDINGS " lost_updates missing "},
-    [GAP_DIRECT_UNTIMED] = {.note = "direct_untimed", " both_wrote "},
+    [GAP_DIRECT_UNTIMED] = {.note = "direct_untimed", STRANDED " both_wrote "},
     [GAP_EARLIER_MISSING] = {.note = "earlier_writes_missing",
                              SIZES FINDINGS,
                              .from_1_to_4 = COUNTS},

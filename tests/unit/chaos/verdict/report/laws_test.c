@@ -157,7 +157,8 @@ static void a_run_and_a_live_report_give_the_same_ranges(void **state)
         const struct judged run = play(seed, RUN), live = play(seed, LIVE);
         for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
             /* These need a cluster that has settled, which only a run waits for. */
-            if (metric == METRIC_CONVERGE || metric == METRIC_LEDGER_COMPLETE)
+            if (metric == METRIC_CONVERGE || metric == METRIC_LEDGER_COMPLETE ||
+                scenario_metric_is_stranded(metric))
                 continue;
             assert_within(seed, LIVE, metric, run.ranges[metric], live.ranges[metric]);
             assert_within(seed, RUN, metric, live.ranges[metric], run.ranges[metric]);

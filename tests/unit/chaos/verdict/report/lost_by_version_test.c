@@ -146,6 +146,22 @@ static void unnamed_writes_among_conflicts_cause_no_false_claim(void **state)
     assert_true(score.doubtful * 2 < score.overwritten);
 }
 
+static void a_doubtful_write_widens_the_rpo_to_its_own_age(void **state)
+{
+    (void)state;
+    struct replicas *replicas = replicas_new(TABLE_EVENTUAL, "");
+    replicas_request(replicas, 0, OP_PUT_ITEM, 0, JOURNAL_DONE);
+    replicas->now_ns += 2000000000;
+    replicas_wipe(replicas, 0);
+    replicas->now_ns += 9000000000;
+    replicas_observe(replicas);
+    replicas->evidence.arriving = true;
+    replicas_judge(replicas);
+    const struct range age = measure(&replicas->outcome, METRIC_RPO_TIME);
+    assert_true(age.least == 0 && age.most >= 2e9 && age.most < 3e9);
+    replicas_free(replicas);
+}
+
 static void wipes_in_turn_leave_a_strong_table_linearizable(void **state)
 {
     (void)state;
@@ -263,6 +279,7 @@ int main(void)
         cmocka_unit_test(answered_writes_are_judged_exactly),
         cmocka_unit_test(unnamed_writes_in_one_order_cause_no_doubt),
         cmocka_unit_test(unnamed_writes_among_conflicts_cause_no_false_claim),
+        cmocka_unit_test(a_doubtful_write_widens_the_rpo_to_its_own_age),
         cmocka_unit_test(wipes_in_turn_leave_a_strong_table_linearizable),
         cmocka_unit_test(strong_items_that_were_not_read_are_only_in_doubt),
         cmocka_unit_test(a_deletion_hides_no_loss_of_a_strong_table),

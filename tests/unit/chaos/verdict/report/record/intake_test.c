@@ -373,7 +373,7 @@ static void a_write_of_the_restarted_region_was_not_delayed(void **state)
     replicas->final->absence_count = 1;
     finish(replicas);
     struct delayed_writes delayed = delayed_count(
-        &replicas->evidence.history, &replicas->outcome.missing, region, down_ns, back_ns);
+        &replicas->outcome.history, &replicas->outcome.missing, region, down_ns, back_ns);
     assert_int_equal(delayed.count, 1);
     assert_int_equal(delayed.unknown, 0);
 }

@@ -48,6 +48,7 @@ add_custom_target(model COMMAND ${here}/model/run.sh USES_TERMINAL) # under ten 
 long_run(lost_list ${live}/verdicts/lost_list_test.py --runs 100)
 long_run(checkpoints ${live}/verdicts/checkpoints_test.py --runs 500)
 long_run(random_truth ${live}/verdicts/random_truth_test.py --seeds 300 --at-once 3)
+long_run(styles ${live}/verdicts/styles_test.py --seeds 300)
 long_run(rpo ${live}/verdicts/rpo_test.py --runs 100)
 long_run(two_judges ${live}/verdicts/two_judges_test.py --runs 20)
 long_run(verdicts ${live}/verdicts/known_losses_test.py --all)

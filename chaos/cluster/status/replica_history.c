@@ -228,6 +228,7 @@ static void hear_table(struct replica_history *replicas,
     copy->last_ns = answer->asked_ns;
     uint64_t writes = replica_history_copy_writes(copy), items = shown->items;
     uint64_t direct_before = copy->direct_writes;
+    bool was_stopped = copy->keyless || copy->deleting, stopped = shown->keyless || shown->deleting;
     read_copy(replicas, shown, copy);
     table->began_with_items |= !(replicas->heard >> answer->region & 1) && items > 0;
     status_each(replica, shown->replicas)
@@ -243,8 +244,9 @@ static void hear_table(struct replica_history *replicas,
             replica_history_copy_writes(copy) > count_inherited(replicas, table, answer->region);
     table->had_key |= !shown->keyless || shown->forced_splits == 0 || table->has_own_writes;
     /* The key may have been back between two answers. */
-    if (!copy->keyless || !shown->keyless || replica_history_copy_writes(copy) != writes)
-        copy->stopped_ns = shown->keyless ? answer->answered_ns : answer->asked_ns;
+    if (!was_stopped || !stopped || replica_history_copy_writes(copy) != writes)
+        copy->stopped_ns =
+            stopped && answer->answered_ns != 0 ? answer->answered_ns : answer->asked_ns;
     copy->keyless = shown->keyless && table->had_key;
     copy->disabled = shown->disabled;
     if (table->counted && (replica_history_copy_writes(copy) > writes || items > copy->most_items))

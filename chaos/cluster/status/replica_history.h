@@ -63,7 +63,7 @@ struct replica_copy {
     bool deleting, filling;
     bool keyless;        /* the loss of its KMS key has stopped it, or `disabled` has */
     bool disabled;       /* its Region is disabled */
-    uint64_t stopped_ns; /* with `keyless`: since when. Otherwise last_ns */
+    uint64_t stopped_ns; /* with `keyless` or `deleting`: since when. Otherwise last_ns */
     bool as_replica;     /* it was deleted as one replica of several */
     bool split;          /* it was disassociated, and goes on as a copy of another table */
     uint32_t log_count;  /* 0: the table was strong in every answer */

@@ -24,9 +24,9 @@ NOTE(FAILOVER, HEADLINE, "Failover", "{duration}")
 NOTE(FAILOVER_NONE, HEADLINE, "Failover", "none")
 NOTE(FAILOVER_UNMEASURED, HEADLINE, "Failover", "not measured")
 NOTE(FAILOVER_ENDLESS, HEADLINE, "Failover", "did not end")
-NOTE(LOST, HEADLINE, "Lost", "{count} write[|s]< (RPO {-timed}{rpo})>")
+NOTE(LOST, HEADLINE, "Lost", "{total} write[|s]< (RPO {-timed}{total_rpo})>{-count}{-rpo}")
 NOTE(LOST_UNKNOWN, HEADLINE, "Lost", "unknown")
-NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{count}")
+NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{total}{-count}")
 
 /* ---- What its figures leave out ---- */
 

@@ -27,6 +27,29 @@ static uint32_t count_open(const struct outcome *outcome, uint32_t reasons)
     return count;
 }
 
+static json_t *figure_without(const struct outcome *outcome, enum scenario_metric metric,
+                              uint32_t count)
+{
+    struct range range = measure(outcome, metric);
+    range.least -= count;
+    range.most -= count;
+    return note_figure(metric, range);
+}
+
+/* The RPO without the stranded writes. */
+static struct range age_of_lost(const struct outcome *outcome, struct range age)
+{
+    uint64_t oldest_ns = 0;
+    for (uint32_t i = 0; i < outcome->missing.count; i++)
+        if (lost_is_in(&outcome->missing.at[i], LOST_FOR_GOOD))
+            numbers_raise(&oldest_ns, outcome->missing.at[i].age_ns);
+    for (uint32_t i = 0; i < outcome->recalled_count; i++)
+        numbers_raise(&oldest_ns, outcome->recalled[i].age_ns);
+    return range_of_times(oldest_ns, range_is_exact(age) ? oldest_ns : RTO_UNKNOWN);
+}
+
+/* Shows the totals. The released arguments `count` and `rpo` leave out stranded and pending writes,
+ * because programs add those notes' counts to them. */
 static void add_headline(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
@@ -37,8 +60,12 @@ static void add_headline(struct summary *summary)
         note_add(summary, NOTE_LOST_UNKNOWN);
     else
         note_add(summary, NOTE_LOST, note_figure(METRIC_RPO_COUNT, lost),
-                 lost.least > 0 && age.measured, note_figure(METRIC_RPO_TIME, age));
-    note_add(summary, NOTE_OVERWRITTEN, summary_figure(summary, METRIC_LOST_UPDATES));
+                 lost.least > 0 && age.measured, note_figure(METRIC_RPO_TIME, age),
+                 figure_without(outcome, METRIC_RPO_COUNT, stranded),
+                 note_figure(METRIC_RPO_TIME,
+                             stranded > 0 && age.measured ? age_of_lost(outcome, age) : age));
+    note_add(summary, NOTE_OVERWRITTEN, summary_figure(summary, METRIC_LOST_UPDATES),
+             figure_without(outcome, METRIC_LOST_UPDATES, pending));
     note_add(summary,
              evidence_has_event(outcome->evidence, EVIDENCE_AWS_KEY) ? NOTE_UNREADABLE
                                                                      : NOTE_STRANDED,

@@ -120,29 +120,27 @@ static uint64_t count_unlimited(const struct outcome *outcome, enum scenario_met
     return (uint64_t)fmax(0, count);
 }
 
+/* The same for other damage, which only its own threshold covers. */
+static uint64_t count_uncovered(const struct outcome *outcome, enum scenario_metric metric)
+{
+    return judge_has_threshold(outcome, metric) ? 0 : (uint64_t)measure(outcome, metric).least;
+}
+
 static void add_damage(struct summary *summary)
 {
-    static const struct {
-        enum scenario_metric metric;
-        enum note_code code;
-    } kinds[] = {
-        {METRIC_TORN, NOTE_UNLIMITED_TORN},
-        {METRIC_RESURRECTED, NOTE_UNLIMITED_RESURRECTED},
-        {METRIC_GRANTED_TWICE, NOTE_UNLIMITED_GRANTED},
-        {METRIC_REPEATED_WRITES, NOTE_UNLIMITED_REPEATED},
-        {METRIC_STRAYS, NOTE_UNLIMITED_STRAYS},
-        {METRIC_HANDLED_TWICE, NOTE_UNLIMITED_HANDLED_TWICE},
-        {METRIC_HANDLED_LOST, NOTE_UNLIMITED_HANDLED_LOST},
-    };
     const struct outcome *outcome = summary->outcome;
     uint64_t lost = count_unlimited(outcome, METRIC_RPO_COUNT),
              overwritten = count_unlimited(outcome, METRIC_LOST_UPDATES);
     note_add(summary, NOTE_UNLIMITED, lost + overwritten, lost, lost > 0 && overwritten > 0,
              overwritten,
              outcome->evidence->of_options ? "--missing 0" : "`missing: 0` to `expect`");
-    for (size_t i = 0; i < array_len(kinds); i++)
-        if (!judge_has_threshold(outcome, kinds[i].metric))
-            note_add(summary, kinds[i].code, (uint64_t)measure(outcome, kinds[i].metric).least);
+    note_add(summary, NOTE_UNLIMITED_TORN, count_uncovered(outcome, METRIC_TORN));
+    note_add(summary, NOTE_UNLIMITED_RESURRECTED, count_uncovered(outcome, METRIC_RESURRECTED));
+    note_add(summary, NOTE_UNLIMITED_GRANTED, count_uncovered(outcome, METRIC_GRANTED_TWICE));
+    note_add(summary, NOTE_UNLIMITED_REPEATED, count_uncovered(outcome, METRIC_REPEATED_WRITES));
+    note_add(summary, NOTE_UNLIMITED_STRAYS, count_uncovered(outcome, METRIC_STRAYS));
+    note_add(summary, NOTE_UNLIMITED_HANDLED_TWICE, count_uncovered(outcome, METRIC_HANDLED_TWICE));
+    note_add(summary, NOTE_UNLIMITED_HANDLED_LOST, count_uncovered(outcome, METRIC_HANDLED_LOST));
     note_add(summary, NOTE_REPLICA_LEFT, measure_has_forced_split(outcome));
 }
 

@@ -62,8 +62,8 @@ class Losses(KeyTest):
         self.strand_three_writes(lambda: self.cluster.command("kms", "disable", EUROPE, self.table))
         self.cluster.command("region", "wipe", USA)
         report = self.report()
-        notes.one(report, "lost", count=2)
-        self.assertIn(notes.one(report, "rpo_of_both")["text"], report["headline"])
+        notes.one(report, "lost", count=2, total=report["figures"]["rpo_count"],
+                  total_rpo=report["figures"]["rpo_seconds"])
 
     def test_a_kill_does_not_hide_that_a_replica_was_forced_out(self):
         self.leave_unseen(delete=False)

@@ -135,7 +135,7 @@ class Drills(unittest.TestCase):
     def test_missing_limits_overwritten_writes_too(self):
         words = [*DRILL, "--before", "500ms", "--after", "1h", "--m", "observe", "--rpo", "0", "--missing", "0"]
         self.play(1, words, "--", *PYTHON, "service.py", "again")
-        notes.one(self.told, "limit_kept", label="--rpo 0")
+        notes.one(self.told, "limit_broken", label="--rpo 0", figure=notes.one(self.told, "delayed")["count"])
         notes.one(self.told, "limit_broken", label="--missing 0", figure=1)
 
     def test_a_correct_program_passes_the_printed_scenario(self):

@@ -231,7 +231,7 @@ class Edges(EdgeTest):
         answer = self.judged(missing, granted_twice=1)
         self.assertEqual(answer["lost"][0]["held_by"], [{"region": USA, "state": "serving"}])
         self.assertEqual(answer["lost"][0]["item"], item(pk="lock", owner=USA))
-        self.assertIn("Overwritten 0. " + notes.one(answer, "pending", count=2)["text"], answer["headline"])
+        self.assertIn("Overwritten 2. " + notes.one(answer, "pending", count=2)["text"], answer["headline"])
         self.do("rejoin")
         self.settle()
         answer = self.judged(missing, granted_twice=1)

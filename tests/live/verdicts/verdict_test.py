@@ -116,7 +116,7 @@ class LiveReports(Outputs):
         self.do(CUT, "orders b", f"region kill {USA}")
         notes.one(self.report("warning", "--unretried 0", "max_unretried=0"), "unlimited", count=1, lost=1)
         report = self.report("wrong", "--missing 0 --routed", "max_missing=0&routed=true")
-        self.assertEqual((notes.one(report, "lost")["count"], report["figures"]["rpo_count"]), (1, 1))
+        self.assertEqual((notes.one(report, "lost")["total"], report["figures"]["rpo_count"]), (1, 1))
 
     def test_a_repeated_option_applies_each_time(self):
         self.do("carts a", CONVERGE, CUT, "orders a")
@@ -137,7 +137,7 @@ class LiveReports(Outputs):
         self.assertIn("table_emptied", notes.doubts(self.report("unknown", "--missing 5"), "missing"))
         # Only the thresholds decide, and the released member `result` still counts the checks.
         report = self.report("warning", "--unretried 0", "max_unretried=0")
-        self.assertEqual(report["result"], "unknown")
+        self.assertEqual(report["result"], "wrong")
 
     def test_since_does_not_shorten_the_rpo(self):
         def report_since(moment):
@@ -189,7 +189,7 @@ class Runs(Outputs):
         self.play("wrong", {"missing": 0}, *loss, phases=WIPE)
         self.play("unknown", {"missing": {"carts": 0}}, "orders a")
         self.play("slow", {"failover": "<=0s"}, "orders a")
-        self.play("harness", {"missing": 0}, "orders a", phases=[phase("api.error", EUROPE)])
+        self.play("harness", {"missing": 0}, *loss, phases=[WIPE[0], phase("api.error", EUROPE)])
 
     def test_each_outage_strands_the_writes_that_no_other_region_has(self):
         report = self.play("wrong", {"stranded_count": 0}, "orders a", CONVERGE, CUT, "orders b", "0.3", "orders c",

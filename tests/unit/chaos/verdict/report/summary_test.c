@@ -225,7 +225,7 @@ static void a_running_cluster_may_get_writes_back(void **state)
                    "{'gone':1} !stranded");
     evidence_mark_ongoing(&run.evidence);
     run.evidence.down_regions = 1;
-    assert_summary(&run.outcome, "lost {'count':1} stranded {'count':1} stranded_items "
+    assert_summary(&run.outcome, "lost {'total':1,'count':0} stranded {'count':1} stranded_items "
                                  "{'table':'orders','keys':['order-0']} held_by "
                                  "{'holders':[{'region':'us-east-1','state':'down'}]} !lost_items");
 }

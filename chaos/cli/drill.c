@@ -27,6 +27,17 @@ struct arguments {
     bool print, quiet;
 };
 
+static void take_no_failover(void *arguments, char *table, struct argp_state *state)
+{
+    struct drill_plan *plan = &((struct arguments *)arguments)->plan;
+    if (table == NULL)
+        plan->no_failover = true;
+    else if (table_name_allowed(table))
+        option_append(&plan->no_failover_tables, table, strlen(table));
+    else
+        argp_error(state, "--no-failover: expected " TABLE_NAME_EXPECTED);
+}
+
 #define MEMBER(member) OPTION_MEMBER(struct arguments, member)
 #define THRESHOLD THRESHOLD_MEMBER(struct arguments, thresholds)
 // clang-format off
@@ -75,6 +86,8 @@ static const struct option_row options[] = {
     {"both-wrote", "TIME", "The time of writes in two Regions at once", THRESHOLD},
     {"judge", "TABLE", "Apply --routed, --rpo, --missing and --failover to this table alone; "
      "repeatable", MEMBER(plan.tables)},
+    {"no-failover", "TABLE", "The program, or this table, waits for the Region on purpose; "
+     "repeatable", .take = take_no_failover, .optional = true},
     {.help = "The run:", .group = 5},
     {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
@@ -368,6 +381,7 @@ int drill_command(int argc, char **argv)
     json_decref(arguments.plan.program);
     json_decref(arguments.plan.tables);
     json_decref(arguments.thresholds);
+    json_decref(arguments.plan.no_failover_tables);
     json_decref(arguments.services);
     free(arguments.routing);
     sources_deinit(&arguments.sources);

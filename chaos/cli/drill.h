@@ -16,7 +16,9 @@ struct drill_plan {
     const char *mode;  /* of all tables; NULL: each keeps its own */
     const char *units; /* of `workload.units`; may be NULL */
     bool disk;
-    bool of_home; /* a rule makes the Region a home; else there is a service */
+    bool no_failover;           /* of any table */
+    json_t *no_failover_tables; /* may be NULL */
+    bool of_home;               /* a rule makes the Region a home; else there is a service */
     const char *before, *down, *after;
     uint64_t seed;
     struct thresholds thresholds;

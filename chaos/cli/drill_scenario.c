@@ -62,6 +62,8 @@ static json_t *limits_of(const struct drill_plan *plan, const struct config *con
         json_object_set(limits, info->name,
                         info->by_table && plan->tables != NULL ? by_table : limit);
     }
+    if (!plan->no_failover) /* of all tables, also with --judge */
+        json_object_set_new(limits, scenario_metric_name(METRIC_FAILED_OVER), json_true());
     return limits;
 }
 
@@ -88,7 +90,9 @@ void drill_write_scenario(const struct drill_plan *plan, const struct config *co
     if (homes != NULL)
         put(",\n  \"homes\": ", json_incref(homes), to);
     put(",\n  \"workload\": ",
-        json_pack("{s:O, s:s*}", "exec", plan->program, "units", plan->units), to);
+        json_pack("{s:O, s:s*, s:O*}", "exec", plan->program, "units", plan->units, "no_failover",
+                  plan->no_failover_tables),
+        to);
     put(",\n  \"phases\": [\n    ",
         json_pack("{s:s, s:{s:o, s:s}}", "name", "start", "until",
                   plan->of_home ? "homes_written" : "served",

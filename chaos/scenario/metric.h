@@ -145,7 +145,10 @@
            "The age of the oldest stranded write when its Region went down", .option = "rpo")      \
     METRIC(ROUTED, "routed", BOOL, BY_TABLE, keyed, routed, HOMES,                                 \
            "Whether the writes have shown that every home rule, move and failback is followed",    \
-           .option = "routed")
+           .option = "routed")                                                                     \
+    METRIC(FAILED_OVER, "failed_over", BOOL, BY_TABLE, keyed, failed_over,                         \
+           PROGRAMS("only a program (`kind: exec`) chooses its Regions"),                          \
+           "Whether the program was seen to move its writes elsewhere while a Region was stopped")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

@@ -231,8 +231,9 @@ struct scenario_workload {
     uint32_t standby_read_units; /* 0: the table is on demand, and all Regions read */
     uint64_t item_bytes;         /* about, when written */
     struct scenario_mix mix;
-    struct scenario_texts tables; /* EXEC: names of those that are judged; none: all are */
-    const char *const *exec;      /* EXEC: program and arguments, NULL at the end; else NULL */
+    struct scenario_texts tables;      /* EXEC: names of those that are judged; none: all are */
+    struct scenario_texts no_failover; /* EXEC: tables that `failed_over` leaves out */
+    const char *const *exec;           /* EXEC: program and arguments, NULL at the end; else NULL */
 };
 
 struct scenario_fault {

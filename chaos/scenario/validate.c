@@ -149,6 +149,8 @@ static const char *never_known(const struct reader *reader, const struct scenari
     if (expect->table != NULL && expect->metric == METRIC_FAILOVER &&
         reader->scenario->service.regions != 0)
         return "the failover time of a service is that of its users, and of no table";
+    if (expect->metric == METRIC_FAILED_OVER && !scenario_expect_holds(expect, 1))
+        return "it is true or unknown: to leave a table out, list it in `workload.no_failover`";
     if (never != NULL || workload->kind == SCENARIO_EXEC)
         return never;
     switch ((enum scenario_class)expect->class) {

@@ -109,13 +109,15 @@ static void finish_mix(struct reader *reader, const struct node *node, bool has_
         reader_fail(reader, node, "the workload %s has no scans: only set has", kinds[kind].name);
 }
 
-static void finish_tables(struct reader *reader, const struct node *node)
+static void finish_tables(struct reader *reader, const struct node *node,
+                          struct scenario_texts tables)
 {
     const struct scenario_workload *workload = &reader->scenario->workload;
     if (workload->kind != SCENARIO_EXEC)
-        reader_fail(reader, node, "'tables' is for `kind: exec`: other workloads have one table");
-    for (uint32_t i = 0; i < workload->tables.count; i++)
-        if (!table_name_allowed(workload->tables.at[i]))
+        reader_fail(reader, node, "'%s' is for `kind: exec`: other workloads have one table",
+                    node->key);
+    for (uint32_t i = 0; i < tables.count; i++)
+        if (!table_name_allowed(tables.at[i]))
             reader_fail(reader, node, "entry %u: expected " TABLE_NAME_EXPECTED, i + 1);
 }
 
@@ -173,7 +175,9 @@ void scenario_read_workload(struct reader *reader, const struct node *node, void
     if ((bad & (KEY_BIT(WORKLOAD_KIND) | KEY_BIT(WORKLOAD_MIX))) == 0)
         finish_mix(reader, mix == NULL ? node : mix, (given & KEY_BIT(WORKLOAD_MIX)) != 0);
     if ((given & KEY_BIT(WORKLOAD_TABLES)) != 0 && bad == 0)
-        finish_tables(reader, node_find(node, "tables"));
+        finish_tables(reader, node_find(node, "tables"), workload->tables);
+    if ((given & KEY_BIT(WORKLOAD_NO_FAILOVER)) != 0 && bad == 0)
+        finish_tables(reader, node_find(node, "no_failover"), workload->no_failover);
     if (workload->route == SCENARIO_ROUTE_HOME)
         finish_route(reader, node_find(node, "route"));
     else if (workload->misroute > 0 && bad == 0)

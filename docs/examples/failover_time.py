@@ -4,6 +4,7 @@
 It is written to be read, and is too slow for a long run. It ignores the settings `workload.tables` and
 `workload.units`. Usage: failover_time.py RUN_FOLDER"""
 
+import copy
 import gzip
 import json
 import sys
@@ -15,8 +16,9 @@ from typing import Any
 
 SECOND = 10**9
 NEVER = inf
-STOPS = ("process.", "leader.kill", "disk.wipe", "disk.torn_write", "store.cut", "client.block", "api.error",
-         "api.throttle", "kms.disable", "region.disable")
+STOPS = ("process.kill", "process.restart", "process.restart-loop", "process.pause", "process.hiccup", "leader.kill",
+         "disk.wipe", "disk.torn_write", "store.cut", "client.block", "api.error", "api.throttle", "service.kill",
+         "kms.disable", "region.disable")
 Bounds = tuple[float, float]  # in nanoseconds; an infinite upper bound alone means that there is none
 
 
@@ -57,6 +59,11 @@ def requests_of(line: dict[str, Any]) -> Iterator[Request]:
                           item.get("digest"))
 
 
+def covers(stop: dict[str, Any], request: Request | None) -> bool:
+    return request is not None and request.region in stop["regions"] and (
+        stop["verb"] != "kms.disable" or stop["scope"] == f"table {request.table}")
+
+
 class Run:
     def __init__(self, folder: Path) -> None:
         with gzip.open(folder / "journal.ndjson.gz") as journal:
@@ -72,7 +79,29 @@ class Run:
         self.acknowledged = sorted((request for request in self.requests if request.acknowledged), key=lambda r: r.end)
         events = map(json.loads, (folder / "events.ndjson").read_text().splitlines())
         self.faults = [event for event in events if event["type"] == "fault"]
-        self.stops = [fault for fault in self.faults if fault["verb"].startswith(STOPS)]
+        self.stops = [fault for fault in self.faults if fault["verb"] in STOPS]
+        for bad in (r for r in self.requests if r.grade == "bad"):  # in flight when a stop began
+            again = copy.copy(bad)
+            again.start = max((stop["from_ns"] for stop in self.stops_of(bad)), default=0)
+            if again.start > bad.start:
+                self.failures.append(again)
+
+    def stops_of(self, request: Request) -> list[dict[str, Any]]:
+        return [stop for stop in self.stops
+                if covers(stop, request) and stop["from_ns"] <= request.end and request.start < stop.get("to_ns", inf)]
+
+    def served_by(self, read: Request) -> Request | None:
+        if read.write or not read.table:
+            return None
+        if read.grade == "good":
+            return read
+        good = [r for r in self.requests if (r.table, r.key, r.write, r.grade) == (read.table, read.key, False, "good")
+                and r.start > read.line["start_ns"] and r.start >= read.end - SECOND // 100]
+        return min(good, key=lambda r: r.end) if good else None
+
+    def served_elsewhere_at(self, read: Request) -> float:
+        served = self.served_by(read)
+        return served.end if served and served.region != read.region else inf
 
     def retry(self, bad: Request) -> tuple[Request | None, bool]:
         """The request that may retry this one, and whether it surely does."""
@@ -106,8 +135,8 @@ class Run:
     def next_write(self, at: int, table: str | None = None) -> Request | None:
         return next((r for r in self.acknowledged if r.start > at and table in (None, r.table)), None)
 
-    def last_write(self, at: int) -> Request | None:
-        return next((r for r in reversed(self.acknowledged) if r.end < at), None)
+    def last_write(self, at: int, table: str | None = None) -> Request | None:
+        return next((r for r in reversed(self.acknowledged) if r.end < at and table in (None, r.table)), None)
 
     def wait_for_write(self, start: int, table: str | None, from_stop: bool = False) -> Bounds:
         """Wait 2 of a table, or else wait 3; range 2; and the rules for a wait without an end."""
@@ -126,24 +155,43 @@ class Run:
             return 0, 0
         return NEVER if table else min(quiet, end) - start, inf
 
+    def waits_of_failure(self, failure: Request) -> Iterator[Bounds]:
+        last, last_of_table = self.last_write(failure.start), self.last_write(failure.start, failure.table)
+        served = self.served_by(failure)
+        until_served = served.end - failure.start if served else inf
+        if not any(r.write for r in self.requests):
+            yield 0, until_served
+        if failure.bad_write:
+            yield self.wait_for_write(failure.start, failure.table)
+        if (not failure.write and failure.table and self.stops_of(failure)
+                and last_of_table and last_of_table.region == failure.region):  # range 4
+            yield 0, min(until_served, self.wait_for_write(failure.start, failure.table)[1])
+        if last.region == failure.region if last else failure.bad_write:
+            least, most = self.wait_for_write(failure.start, None)
+            until = self.served_elsewhere_at(failure) + SECOND
+            busy = any(r.write or r.failure and self.served_elsewhere_at(r) == inf
+                       for r in self.requests + self.failures if failure.start <= r.start <= until)
+            yield least if busy else min(least, until_served), most  # range 5
+
+    def waits_of_units(self) -> Iterator[Bounds]:
+        calm_until = min([inf] + [fault["from_ns"] for fault in self.faults]
+                         + [r.start for r in self.requests if r.grade == "bad"])
+        for first in (r for r in self.requests if r.unit or "waited_ms" in r.line):
+            unit = [r for r in self.requests if r is first or first.unit and r.unit == first.unit]
+            end = max(r.end for r in unit)
+            if end >= calm_until or any(r.failure for r in unit):
+                yield (end - first.start + first.line.get("waited_ms", 0) * SECOND // 1000,) * 2
+
     def waits(self) -> Iterator[Bounds]:
         yield from (self.wait_of_request(r) for r in self.requests if r.write or r.grade == "bad")
         for failure in (r for r in self.failures if not r.acknowledged):
-            last = self.last_write(failure.start)
-            if failure.bad_write:
-                yield self.wait_for_write(failure.start, failure.table)
-            if last.region == failure.region if last else failure.bad_write:
-                yield self.wait_for_write(failure.start, None)
+            yield from self.waits_of_failure(failure)
         for stop in self.stops:
             last, write = self.last_write(stop["from_ns"]), self.next_write(stop["from_ns"])
-            stopped = [r is not None and r.region in stop["regions"] and (
-                stop["verb"] != "kms.disable" or stop["scope"] == f"table {r.table}") for r in (last, write)]
-            if stopped == [True, False] and not any(stop["from_ns"] <= r.start <= (write.start if write else inf)
-                                                    for r in self.failures):
+            if covers(stop, last) and not covers(stop, write) and not any(
+                    stop["from_ns"] <= r.start <= (write.start if write else inf) for r in self.failures):
                 yield self.wait_for_write(stop["from_ns"], None, from_stop=True)
-        for first in (r for r in self.requests if r.unit or "waited_ms" in r.line):  # wait 4
-            end = max(r.end for r in self.requests if r is first or first.unit and r.unit == first.unit)
-            yield (end - first.start + first.line.get("waited_ms", 0) * SECOND // 1000,) * 2
+        yield from self.waits_of_units()
         unretried = self.unretried()
         for first in unretried:  # range 3
             served = min((r.start for r in self.acknowledged if r.region == first.region and r.start > first.start),
@@ -152,8 +200,10 @@ class Run:
                          and r.start >= first.start) - first.start
 
     def failover(self) -> Bounds:
-        least, most = zip(*self.waits())
-        return max(least), max(most)
+        if not self.failures and not any(r.write for r in self.requests):
+            return 0, inf
+        least, most = zip((0, 0), *self.waits())
+        return max(least), max(most) if max(least) else inf
 
 
 if __name__ == "__main__":

@@ -88,6 +88,7 @@ static void translate(const struct option_row *rows, struct argp_option ret[OPTI
         const struct option_row *row = &rows[i];
         int key = row->name != NULL ? key_of(rows, i) : 0;
         int flags = row->kind == OPTION_REFUSED ? OPTION_HIDDEN | OPTION_ARG_OPTIONAL : 0;
+        flags |= row->optional ? OPTION_ARG_OPTIONAL : 0;
         flags |= row->hidden ? OPTION_HIDDEN : 0;
         ret[i] = (struct argp_option){row->name, key, row->value, flags, row->help, row->group};
         for (size_t j = 0; j < OPTION_ABBREVIATIONS_MAX && row->abbreviations[j] != NULL; j++) {

@@ -42,7 +42,8 @@ struct option_row {
     /* Abbreviations that a release took, and that later options would make ambiguous. */
     const char *abbreviations[OPTION_ABBREVIATIONS_MAX];
     char letter;
-    bool hidden; /* the help does not list it */
+    bool optional; /* its value may be left out; `take` then gets NULL */
+    bool hidden;   /* the help does not list it */
 };
 
 /* The kind and the offset of a row. The member's type decides the kind. */

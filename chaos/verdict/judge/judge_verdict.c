@@ -79,12 +79,17 @@ static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
     return ranks[b] > ranks[a] ? b : a;
 }
 
+/* `failed_over` decides only if all else holds, so that a broken threshold keeps its exit code. */
 static enum outcome_exit result_of_thresholds(const struct outcome *outcome)
 {
-    enum outcome_exit result = OUTCOME_PASS;
-    for (uint32_t i = 0; i < outcome->expect_count; i++)
-        result = graver(result, judge_limit(outcome, &outcome->expects[i]));
-    return result;
+    enum outcome_exit others = OUTCOME_PASS, failed_over = OUTCOME_PASS;
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        const struct outcome_expect *found = &outcome->expects[i];
+        enum outcome_exit *result =
+            found->expect->metric == METRIC_FAILED_OVER ? &failed_over : &others;
+        *result = graver(*result, judge_limit(outcome, found));
+    }
+    return others != OUTCOME_PASS ? others : failed_over;
 }
 
 static enum outcome_exit result_of_checks(const struct outcome *outcome)
@@ -109,11 +114,14 @@ enum outcome_exit judge_with_checks(const struct outcome *outcome)
     return graver(result_of_thresholds(outcome), result_of_checks(outcome));
 }
 
-/* Writes outside the journal can meet a threshold. Without one, they leave nothing to report. */
+/* Writes outside the journal can meet a threshold, and so can the waits of a program that only
+ * reads. Without a threshold, they leave nothing to report. */
 bool judge_is_empty(const struct outcome *outcome)
 {
     uint64_t kept = outcome->expect_count > 0 ? outcome->accounting.all.counts[ACCOUNTING_KEPT] : 0;
-    return outcome->evidence->ongoing &&
+    bool timed_reads = outcome->failover.writes == 0 && outcome->failover.time.least.kind != 0 &&
+                       judge_has_threshold(outcome, METRIC_FAILOVER);
+    return outcome->evidence->ongoing && !timed_reads &&
            outcome->evidence->tally.promised + kept + outcome->users.good + outcome->users.bad == 0;
 }
 

@@ -318,7 +318,7 @@ struct range measure_expect(const struct outcome *outcome, const struct scenario
     enum scenario_metric metric = expect->metric;
     if (scenario_never_measured(outcome->scenario, metric) != NULL)
         return range_unknown(RANGE_NOT_OF_WORKLOAD);
-    if (expect->table != NULL && metric != METRIC_ROUTED)
+    if (expect->table != NULL && metric != METRIC_ROUTED && metric != METRIC_FAILED_OVER)
         return gaps_widen_table(&outcome->gaps, expect->table, metric,
                                 scenario_metric_is_stranded(metric)
                                     ? measure_of_stranded(outcome, expect)

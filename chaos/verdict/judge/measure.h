@@ -83,7 +83,8 @@ struct range measure_count_range(struct table_count count, enum scenario_metric 
                                  enum range_reason why);
 /* All zero for a table that the program has not used. */
 const struct table_figures *measure_find_table(const struct outcome *outcome, const char *name);
-/* Measures a metric with the flag BY_TABLE, other than `routed`. It does not look at the gaps. */
+/* Measures a metric with the flag BY_TABLE, other than `routed` and `failed_over`. It does not look
+ * at the gaps. */
 struct range measure_of_table(const struct outcome *outcome, const char *name,
                               enum scenario_metric metric);
 
@@ -100,6 +101,15 @@ bool measure_stops_region(const struct evidence_fault *fault);
 bool measure_has_forced_split(const struct outcome *outcome);
 /* Whether the gaps leave anything to say about waits. */
 bool measure_can_time(const struct outcome *outcome);
+
+/* measure_failed_over.c */
+/* Keeps the worst outage of the run and of each table. The context is the outcome. */
+void measure_note_outage(void *context, struct failover_outage outage);
+/* Whether `workload.no_failover` lists the table. */
+bool measure_waits_on_purpose(const struct outcome *outcome, const char *table);
+/* Returns the outage that decides `failed_over` of a table or, if that is NULL, of the run. */
+const struct failover_outage *measure_worst_outage(const struct outcome *outcome,
+                                                   const char *table);
 
 /* measure_users.c, and its part in measure_stacks.c: they fill outcome->users. */
 void measure_users(struct outcome *outcome);

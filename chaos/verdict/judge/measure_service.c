@@ -83,11 +83,17 @@ static struct rto_fault *list_faults(const struct outcome *outcome, const struct
     return faults;
 }
 
+static bool is_timed_by_door(const struct outcome *outcome)
+{
+    return measure_can_time(outcome) && !outcome_has_service(outcome);
+}
+
 /* Also gives each of outcome->tables its waits. The history may number the names differently. */
-static void measure_failover(const struct outcome *outcome, const struct history *history,
+static void measure_failover(struct outcome *outcome, const struct history *history,
                              uint64_t until_ns, struct failover_figures *ret)
 {
-    uint32_t count = outcome->tables == NULL ? 0 : history->versions->name_count;
+    uint32_t count =
+        outcome->tables == NULL || !is_timed_by_door(outcome) ? 0 : history->versions->name_count;
     struct failover_table *tables cleanup(array_free) =
         count == 0 ? NULL : xcalloc(count, sizeof(*tables));
     struct failover_options options = {outcome_is_program(outcome),
@@ -97,6 +103,11 @@ static void measure_failover(const struct outcome *outcome, const struct history
         list_faults(outcome, history, until_ns, &options.fault_count);
     options.faults = faults;
     options.until_ns = outcome->evidence->later_ns > 0 ? outcome->evidence->ended_ns : 0;
+    options.since_ns = outcome->evidence->recent ? outcome->evidence->began_ns : 0;
+    options.has_unjudged = history != &outcome->history;
+    options.on_outage =
+        options.has_unjudged || outcome->tables == NULL ? NULL : measure_note_outage;
+    options.context = outcome;
     failover_measure(history, &options, ret);
     for (uint32_t i = 1; i < count; i++)
         outcome
@@ -169,13 +180,17 @@ static void leave_open(struct failover_wait *most)
 void measure_service(struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
-    if (!measure_can_time(outcome) || outcome_has_service(outcome))
-        return;
     uint32_t phases = evidence->phase_count;
     struct rto_options rto = {
         .from_ns = phases == 0 ? evidence->began_ns : evidence->phases[0].from_ns,
         .to_ns = phases == 0 ? evidence->ended_ns : evidence->phases[phases - 1].to_ns,
         .down_regions = evidence->unsettled ? 0 : evidence->down_regions};
+    if (!is_timed_by_door(outcome)) { /* only for `failed_over` */
+        if (outcome->tables != NULL &&
+            gaps_widen(&outcome->gaps, METRIC_FAILED_OVER, range_exact(1)).measured)
+            measure_failover(outcome, &outcome->history, rto.to_ns, &(struct failover_figures){0});
+        return;
+    }
     struct rto_fault *faults cleanup(array_free) =
         list_faults(outcome, &outcome->history, rto.to_ns, &rto.fault_count);
     rto.faults = faults;
@@ -240,7 +255,7 @@ struct range measure_of_failover(const struct outcome *outcome,
         return measure_of_user_outage(outcome, expect);
     if (outcome->evidence->only_table != NULL)
         return measure_of_table(outcome, outcome->evidence->only_table, METRIC_FAILOVER);
-    if (outcome->failover.writes > 0)
+    if (outcome->failover.time.least.kind != 0)
         range_add_time(&range, outcome->failover.time.least.ns, outcome->failover.time.most.ns);
     return range;
 }

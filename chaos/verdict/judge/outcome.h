@@ -69,6 +69,7 @@ struct table_figures { /* of all tables of one name */
     struct table_count lost, overwritten;
     struct table_count delayed; /* stranded, but not lost */
     struct failover_table waits;
+    struct failover_outage worst_outage;
     bool written; /* it acknowledged a write */
 };
 
@@ -93,6 +94,7 @@ struct outcome {
     uint32_t recalled_count;
     struct rto_table rto;
     struct failover_figures failover;
+    struct failover_outage worst_outage; /* for `failed_over` */
     struct user_figures users;
     struct staleness_table staleness;
     struct chain_forks forks;

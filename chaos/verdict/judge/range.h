@@ -37,6 +37,7 @@ enum range_reason {
     RANGE_MOVE_UNTRIED,
     RANGE_MOVE_UNENDED,
     RANGE_WAITS,   /* outcome.failover has the details */
+    RANGE_OUTAGE,  /* measure_worst_outage has them */
     RANGE_USERS,   /* outcome.users has them */
     RANGE_HOMES,   /* evidence.homes has them */
     RANGE_ROUTING, /* routing_judge has them, also of an exact false */

@@ -30,6 +30,7 @@ NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{total}{-count}")
 
 /* ---- What its figures leave out ---- */
 
+NOTE(DID_NOT_FAIL_OVER, REMARK, "", "Did not fail over: the wait ended when {region} was back.")
 NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and count[s|] as lost "
      "until [its|their] Region comes back.", "End the fault, and ask again.")
 NOTE(WERE_STRANDED, REMARK, "", "{count} write[ was|s were] stranded in a Region while it was down. "
@@ -239,6 +240,27 @@ DOUBT(PERHAPS_IDLE, "For a while no request failed, so the program may have been
 DOUBT(PERHAPS_OUTAGE,
       "Writes failed without a retry while another Region served, so some users may have waited.",
       "Retry failed writes in another Region.")
+DOUBT(PERHAPS_HELD, "A read< of table {table}> failed, so the program may have held back a write.",
+      "Retry the read in another Region. If it is a health check, name the other tables: with "
+      "`report --table`, `drill --judge` or `workload.tables`.")
+DOUBT(WAIT_OF_PARTNER, "The program waited for table {table}, and then wrote both tables in one "
+      "transaction.", "Name each piece of work in the header x-tidemark-unit.")
+#define NO_FAILOVER " The program has no failover, or the outage (--for) was too short."
+#define ON_PURPOSE "Retry in another Region, or make the outage longer. If the table waits on " \
+    "purpose, name it in `--no-failover=TABLE` or `workload.no_failover`."
+DOUBT(TABLE_STAYED, "While {region} was stopped, requests to table {table} failed, and no other "
+      "Region took a write to it." NO_FAILOVER, ON_PURPOSE)
+DOUBT(HOME_STAYED, "While {region} was stopped, no other Region took a write to its items of table "
+      "{table}." NO_FAILOVER, ON_PURPOSE)
+DOUBT(WRITES_STAYED, "In {region}, writes to table {table} failed without a retry until the "
+      "outage's last second." NO_FAILOVER, ON_PURPOSE)
+DOUBT(ERRORS_STAYED, "Users had errors in {region} until the outage's last second." NO_FAILOVER,
+      "Move the users sooner, or make the outage longer. If they wait on purpose, give the drill "
+      "--no-failover.")
+DOUBT(OUTAGE_IDLE, "No write was tried while {region} was stopped." NO_FAILOVER,
+      "Keep the program writing. If it waits on purpose, give the drill --no-failover.")
+#undef NO_FAILOVER
+#undef ON_PURPOSE
 DOUBT(NO_WRITE_SINCE, "No write has succeeded< or failed{-idle}> since then.",
       "Keep the program writing after the fault, and let it move to another Region.")
 DOUBT(NOT_RECOVERED, "No write< to table {table}> has succeeded since that failure.",

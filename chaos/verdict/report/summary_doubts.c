@@ -126,13 +126,20 @@ static json_t *explain_no_write(struct summary *summary)
 
 /* ---- Times ---- */
 
+/* Names the table of the wait's first request; or returns NULL. */
+static const char *table_of(const struct failover_wait *wait)
+{
+    const struct versions *versions = wait->history->versions;
+    return versions != NULL && wait->from.op->table != HISTORY_TABLE_NONE
+               ? versions->names[wait->from.op->table].text
+               : NULL;
+}
+
 /* Another Region is no help while a strong table has no leader. */
 static void explain_no_recovery(struct summary *summary, const struct failover_wait *wait)
 {
     const struct outcome *outcome = summary->outcome;
-    const char *table = outcome->versions != NULL && wait->from.op->table != HISTORY_TABLE_NONE
-                            ? wait->history->versions->names[wait->from.op->table].text
-                            : NULL;
+    const char *table = table_of(wait);
     bool leaderless = false;
     for (uint32_t i = 0; i < outcome->evidence->leader_gap_count; i++) {
         const struct evidence_leader_gap *gap = &outcome->evidence->leader_gaps[i];
@@ -162,12 +169,38 @@ static void explain_failover(struct summary *summary, const char *table)
         explain_journal(summary, others, NULL);
     else if (most->doubt == FAILOVER_NO_WRITE)
         note_add(summary, NOTE_NO_WRITE_SINCE, most->from.op == NULL);
+    else if (most->doubt == FAILOVER_PERHAPS_HELD)
+        note_add(summary, NOTE_PERHAPS_HELD, table_of(most));
+    else if (most->doubt == FAILOVER_OF_PARTNER)
+        note_add(summary, NOTE_WAIT_OF_PARTNER, table_of(most));
     else if (most->doubt != FAILOVER_SURE)
         note_add(summary, doubts[most->doubt]);
     else if (lacks_writes(outcome))
         explain_no_write(summary);
     else
         note_add(summary, NOTE_NOTHING_TO_MEASURE, summary->about);
+}
+
+static void explain_outage(struct summary *summary, const char *table)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct failover_outage *worst = measure_worst_outage(outcome, table);
+    const char *region = facts_region(outcome, worst->region);
+    if (outcome->worst_outage.conduct == FAILOVER_UNTRIED)
+        note_add(summary, NOTE_NOTHING_TO_MEASURE, summary->about);
+    else if (worst->conduct == FAILOVER_UNTRIED)
+        note_add(summary, NOTE_TABLE_UNTRIED, table);
+    else if (worst->conduct == FAILOVER_MOVED)
+        explain_gap(summary, gaps_find(&outcome->gaps, GAP_CALLS_UNSEEN), METRIC_FAILED_OVER);
+    else if (worst->table == 0)
+        note_add(summary, worst->conduct == FAILOVER_IDLE ? NOTE_OUTAGE_IDLE : NOTE_ERRORS_STAYED,
+                 region);
+    else
+        note_add(summary,
+                 worst->conduct == FAILOVER_HOME_STAYED ? NOTE_HOME_STAYED
+                 : worst->conduct == FAILOVER_GAVE_UP   ? NOTE_WRITES_STAYED
+                                                        : NOTE_TABLE_STAYED,
+                 region, outcome->versions->names[worst->table].text);
 }
 
 static void explain_users(struct summary *summary, enum user_doubt doubt)
@@ -281,6 +314,8 @@ void summary_explain(struct summary *summary, const struct scenario_expect *ask)
         note_add(summary, NOTE_NO_HOME_RULES);
     else if (range.why == RANGE_ROUTING)
         summary_explain_routing(summary, ask->table);
+    else if (range.why == RANGE_OUTAGE)
+        explain_outage(summary, ask->table);
     else if (range.why == RANGE_WAITS)
         explain_failover(summary, ask->table);
     else if (range.why == RANGE_TABLE_UNWRITTEN || range.why == RANGE_TABLE_UNTRIED)

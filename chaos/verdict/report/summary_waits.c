@@ -133,6 +133,23 @@ static bool is_none(const struct outcome *outcome, struct range time, bool struc
            time.most < (struck ? (double)USER_PATIENCE_NS : INFINITY);
 }
 
+/* Names the Region whose return ended the longest wait; or returns NULL. */
+static const char *find_awaited_region(const struct outcome *outcome)
+{
+    const struct failover_wait *wait = &outcome->failover.time.least;
+    const struct failover_outage *outage = &outcome->worst_outage;
+    if (outcome_has_service(outcome))
+        return outage->conduct > FAILOVER_IDLE && outcome->users.bad > 0 &&
+                       !failover_is_pause(outcome->users.longest.span.to_ns, outage->to_ns)
+                   ? facts_region(outcome, outage->region)
+                   : NULL;
+    if (outcome->failover.time.most.ended_by_repair)
+        wait = &outcome->failover.time.most;
+    return outcome_is_program(outcome) && wait->ended_by_repair
+               ? facts_region(outcome, wait->to.op->region)
+               : NULL;
+}
+
 void summary_waits(struct summary *summary, bool struck)
 {
     const struct outcome *outcome = summary->outcome;
@@ -151,9 +168,10 @@ void summary_waits(struct summary *summary, bool struck)
         note_add(summary, NOTE_FAILOVER_ENDLESS);
     else
         note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
+    note_add(summary, NOTE_DID_NOT_FAIL_OVER, find_awaited_region(outcome));
     if (failover_is_latency(waits) && waits->failures == 0)
         note_add(summary, NOTE_NO_ERRORS);
-    else if (waits->writes > 0)
+    else if (waits->writes > 0 || waits->time.least.kind != 0)
         add_evidence(summary, facts_is_exact(METRIC_FAILOVER, time));
     if (outcome->users.slowest_ns >= USER_PATIENCE_NS)
         note_add(summary, NOTE_SLOWEST_ANSWER, note_duration(outcome->users.slowest_ns));

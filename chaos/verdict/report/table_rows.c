@@ -39,6 +39,9 @@ static bool concerns(const struct outcome *outcome, const struct scenario_expect
 {
     if (expect->table != NULL)
         return strcmp(expect->table, row->name) == 0;
+    if (expect->metric == METRIC_FAILED_OVER)
+        return measure_worst_outage(outcome, row->name)->conduct != FAILOVER_UNTRIED &&
+               !measure_waits_on_purpose(outcome, row->name);
     if (expect->metric == METRIC_ROUTED)
         return routing_covers(&outcome->evidence->homes, row->name);
     return scenario_metric_info(expect->metric)->by_table && scenario_expect_holds(expect, 0) &&

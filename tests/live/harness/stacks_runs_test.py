@@ -65,6 +65,13 @@ class Python(unittest.TestCase):
         self.tidemark(4, "chaos", "recheck", "out", "--out", "again")
         self.assertEqual(self.figures("again"), self.figures())
 
+    def test_a_drill_whose_users_stay_is_unknown(self):
+        self.tidemark(3, "drill", "--lose", USA, "--before", "300ms", "--for", "1s", "--after", "300ms", *self.options,
+                      "--routing", "policy=manual", "--", *USERS)
+        self.assertIn(notes.doubts(self.figures(), "failed_over"),
+                      (["errors_stayed"], ["table_stayed"]))  # the latter if the kill has met a write
+        notes.one(self.figures(), "did_not_fail_over", region=USA)
+
     def test_a_drill_refuses_the_limits_of_homes_by_their_names(self):
         for limit in "--takeover", "--failback":
             self.assertIn(f"{limit} needs a rule", self.tidemark(

@@ -49,6 +49,18 @@ order_until(EUROPE)
 pages = CLIENTS[USA].get_paginator("scan").paginate(TableName="orders")
 print(json.dumps([item["PK"]["S"] for page in pages for item in page["Items"]]))
 """
+# It writes the orders of the homes in its arguments, each only at home, and ends when Europe is back.
+STAYER = SERVICE.partition('link("cut")')[0] + """
+def write(home):
+    client = CLIENTS[EUROPE if home == "eu" else USA]
+    try:
+        return client.put_item(TableName="orders", Item=dict(PK=dict(S=f"CUST#{home}-1")))
+    except Exception:
+        return None
+for serves in True, False:
+    while all([write(home) for home in sys.argv[1:]]) == serves:
+        time.sleep(0.02)
+"""
 PYTHON = [sys.executable, "-B"]
 
 
@@ -141,13 +153,31 @@ class Drills(unittest.TestCase):
     def test_a_correct_program_passes_the_printed_scenario(self):
         limits = ["--rpo", "9999", "--failover", "5m", "--takeover", "5m", "--failback", "5m"]
         text = self.tidemark(0, *DRILL, "--disk", *limits, "--print", "--", *PYTHON, "service.py")
-        self.assertEqual(set(json.loads(text)["expect"]), {"strays", "rpo_count", "failover", "takeover", "failback"})
+        self.assertEqual(set(json.loads(text)["expect"]),
+                         {"strays", "rpo_count", "failover", "takeover", "failback", "failed_over"})
         (self.folder / "s.yaml").write_text(text)
         self.play(0, ["chaos", "run", "s.yaml"])
-        notes.one(self.told, "passed", count=5)
+        notes.one(self.told, "passed", count=6)
+        notes.none(self.told, "did_not_fail_over")
         notes.one(self.told, "home_counts", strays=0)
         times = notes.one(self.told, "home_times", returned=True)
         self.assertGreaterEqual(min(times["takeover"], times["failback"]), 0)
+
+    def test_a_program_without_a_failover_passes_only_on_request(self):
+        program = "--", *PYTHON, "-c", STAYER, "eu"
+        self.play(3, [*DRILL, "--failover", "5m"], *program)
+        notes.one(self.told, "table_stayed", region=EUROPE, table="orders")
+        notes.one(self.told, "did_not_fail_over", region=EUROPE)
+        self.assertEqual([(row["figures"]["failed_over"], row["result"]) for row in self.told["by_table"]],
+                         [(None, "unknown")])
+        for code, *options in ((3,), (4, "--failover", "1ms"), (0, "--no-failover"), (3, "--no-failover=other"),
+                               (3, "--judge", "other"), (0, "--no-failover=orders", *["--no-failover=other"] * 2)):
+            (self.out / "scenario.yaml").write_text(self.tidemark(0, *DRILL, *options, "--print", *program))
+            self.tidemark(code, "chaos", "recheck", "out", "--out", "again")
+
+    def test_the_writes_of_another_home_are_no_failover(self):
+        self.play(3, DRILL, "--", *PYTHON, "-c", STAYER, "eu", "us")
+        notes.one(self.told, "home_stayed", region=EUROPE, table="orders")
 
     def test_words_stay_text_and_a_drill_without_a_write_of_the_home_is_unknown(self):
         words = ["$(false); `x`", "\"]}, 'a': #", "null", "--disk", "--", "\\n \u00e9\u2028\U0001f30a"]
@@ -229,12 +259,15 @@ put("CUST#eu-1", "us")""")
                 ("needs `route: home`", {"workload": {"misroute": "1%"}}),
                 ("at least 2 keys", {"workload": {"route": "home", "keys": 1}}),
                 ("makes its own rules", {"workload": {"route": "home"}, "homes": homes}),
+                ("true or unknown", {"workload": {"exec": ["true"]}, "expect": {"failed_over": False}}),
+                ("'no_failover' is for", {"workload": {"no_failover": ["orders"]}}),
                 ("at least one table", {"homes": {}})):
             self.assertIn(text, self.tidemark(1, "chaos", "check", self.scenario(**keys)))
         self.tidemark(0, "chaos", "check", self.scenario(homes=homes, expect={"takeover": {USA: "<1s"}}))
         self.assertIn("homes can't be simulated", self.tidemark(2, "sim", "--scenario", "s.yaml"))
         for text, words in (("expected tidemark drill", ["true"]), ("not UTF-8", ["--", b"\xff"]),
                             ("--for: expected a time", ["--for", "5", "--", "true"]),
+                            ("--no-failover: expected", ["--no-failover=", "--", "true"]),
                             ("--lose: expected one of", ["--lose", "mars", "--", "true"])):
             self.assertIn(text, self.tidemark(2, *DRILL, *words))
 

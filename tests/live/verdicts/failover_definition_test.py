@@ -56,6 +56,11 @@ class Program:
                                 "from": start, "to": start + draw.choice((0.5, 3, 8, 1e4))})
         for thread in range(draw.choice((1, 1, 2, 3))):
             self.work(thread)
+        if seed % 4 == 0:
+            self.strike_in_flight()
+        if seed % 5 == 0:  # it only reads, at once or after its first second
+            self.lines = [line for line in self.lines
+                          if "digest" not in line or line["start_ns"] < ns(seed % 2)] or self.lines
 
     def answer(self, region, now, timeout):
         """When a try ends, and whether it was good."""
@@ -68,6 +73,13 @@ class Program:
             if fault["verb"] == "process.kill" or self.draw.random() < fault["share"]:
                 return end, False
         return end, True
+
+    def strike_in_flight(self):
+        """Moves the start of a fault into the first request that it has failed."""
+        for fault in self.faults:
+            fault["from"] = min(((line["start_ns"] + 10**6) / 1e9 for line in self.lines if line["grade"] == "bad"
+                                 and ns(fault["from"]) < line["start_ns"] < ns(fault["to"]) - 10**6),
+                                default=fault["from"])
 
     def send(self, operation, region, table, keys, now, timeout, body=0, **members):
         """Returns when it ended, and the keys that must be sent again."""
@@ -132,7 +144,7 @@ class Program:
                     break
             now += self.pace * draw.uniform(0.5, 1.5)
 
-    def save(self, folder):
+    def save(self, folder, *events):
         end = max([line["end_ns"] for line in self.lines] + [ns(fault["from"]) for fault in self.faults]) + 1
         (folder / "scenario.yaml").write_text(json.dumps(SCENARIO))
         save(folder / "events.ndjson", [
@@ -140,7 +152,7 @@ class Program:
              "scenario_file": "drawn", "seed": 1, "version": "any"},
             *({"type": "fault", "id": f"f{number}", "verb": fault["verb"], "regions": [fault["region"]],
                "from_ns": ns(fault["from"]), **({"to_ns": ns(fault["to"])} if ns(fault["to"]) < end else {}),
-               "effective": True} for number, fault in enumerate(self.faults))])
+               "effective": True} for number, fault in enumerate(self.faults)), *events])
         save(folder / "history.ndjson.gz", [], "kind")
         save(folder / "remains.ndjson.gz", [{"type": "ledger", "whole": True}])
         save(folder / "journal.ndjson.gz", sorted(self.lines, key=lambda line: line["end_ns"]))
@@ -167,23 +179,28 @@ class Definition(unittest.TestCase):
                 self.assertIn((mark["at_ns"], mark["fault"]), [(stop.get(of_stop), stop["verb"]) for stop in run.stops])
             else:
                 self.assertIn((*named, mark["key"] and json.dumps(mark["key"])), [
-                    (getattr(r, own), r.region, r.line["operation"], r.table, r.unit, r.key) for r in run.tries])
+                    (getattr(r, own), r.region, r.line["operation"], r.table, r.unit, r.key)
+                    for r in run.tries + run.failures])
 
-    def compare(self, folder):
-        """Returns the kind of the result."""
+    def recheck(self, folder):
         done = subprocess.run([TIDEMARK, "chaos", "recheck", folder, "--out", folder / "out"], text=True,
                               capture_output=True, timeout=DEADLINE, check=False)
         self.assertTrue((folder / "out/figures.json").exists(), done)
-        report, run = notes.of_run(folder / "out"), failover_time.Run(folder / "out")
+        return notes.of_run(folder / "out")
+
+    def compare(self, folder):
+        """Returns the kind of the result."""
+        report, run = self.recheck(folder), failover_time.Run(folder / "out")
         notes.check_explained(report)
-        if not any(request.write for request in run.requests):
-            return "no write"
         least, most = run.failover()
+        if least == 0:
+            self.assertEqual((report["figures"]["failover"], report["bounds"].get("failover")), (None, None))
+            return "no wait"
         self.assertEqual(bounds_of(report), (least, most), report["summary"][1])
         self.assertEqual(report["figures"]["unretried"], len(run.unretried()))
         bad = [request for request in run.requests if request.grade == "bad"]
         self.assertEqual(ns(report["figures"]["error_span"]), bad and max(r.end for r in bad) - bad[0].start or 0)
-        if 0 < least < math.inf:
+        if least < math.inf and any(request.write for request in run.requests):
             self.check_marks(run, report["waits"]["at_least_from"], report["waits"]["at_least_to"], least)
         if most < math.inf:
             self.check_marks(run, report["failover_from"], report["failover_to"], most)
@@ -201,6 +218,45 @@ class Definition(unittest.TestCase):
         program.save(folder)
         self.assertEqual(self.compare(folder), "exact")
         self.assertIn(f"exactly **{failover_time.Run(folder).failover()[0] / 1e9} s**", page)
+
+    def test_the_example_of_the_definition(self):
+        page = Path(ROOT, "docs/reference/failover-definition.md").read_text()
+        program = Program(1)
+        program.lines, program.faults = [], [{"verb": "process.kill", "region": USA, "from": 5, "to": 1e4}]
+        for start, end, region, table, operation, key, grade in re.findall(
+                r"^\| ([\d.]+) s \| ([\d.]+) s \| (\S+) \| (\w+) \| (\w+) `(.*)` \| (\w+) \|$", page, re.M):
+            program.answer = lambda *_: (float(end), grade != "bad")
+            program.send(operation, region, table, [key], float(start), 0)
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        program.save(folder)
+        self.assertEqual(self.compare(folder), "range")
+        least, most = failover_time.Run(folder).failover()
+        self.assertIn(f"**at least {least / 1e9} s, and at most {most / 1e9} s**", page)
+        notes.one(notes.of_run(folder / "out"), "perhaps_held", table="carts")
+        (folder / "scenario.yaml").write_text(json.dumps(
+            {**SCENARIO, "workload": {"exec": ["program"], "tables": ["orders"]}}))
+        self.assertEqual(bounds_of(self.recheck(folder))[1], least)
+
+    def test_a_silent_table_may_have_been_tried_at_dax(self):
+        program = Program(1)
+        program.lines, program.faults = [], [{"verb": "process.kill", "region": USA, "from": 5, "to": 1e4}]
+        for now, region, table in (1, USA, "carts"), (2, USA, "orders"), (6, EUROPE, "orders"):
+            program.send("BatchWriteItem", region, table, ["a"], now, 1)
+        unseen = {"type": "event", "at_ns": ns(5), "kind": "aws-unseen", "text": "DAX was down"}
+        for events, whole in ((), True), ((unseen,), None):
+            folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+            program.save(folder, *events)
+            (folder / "scenario.yaml").write_text(json.dumps({**SCENARIO, "expect": {"failed_over": True}}))
+            report = self.recheck(folder)
+            self.assertEqual((report["figures"]["failed_over"], notes.doubts(report, "failed_over")),
+                             (whole, ["calls_unseen"] * len(events)))
+            self.assertEqual({row["table"]: row["figures"]["failed_over"] for row in report["by_table"]},
+                             {"orders": True, "carts": None})
+
+    def test_the_script_knows_the_stops(self):
+        rows = re.findall(r'(?s)VERB\(\w+, "(.*?)"(.*?)(?=VERB\()', Path(ROOT, "chaos/scenario/verbs.h").read_text())
+        stops = {verb for verb, row in rows if re.search("VERB_(KILLS|PAUSES|REFUSES_CLIENTS)", row)}
+        self.assertEqual(set(failover_time.STOPS), stops | {"kms.disable"})
 
     def test_the_script_agrees_on_seeded_programs(self):
         kinds = collections.Counter()

@@ -4,10 +4,62 @@
 
 #include "chaos/verdict/check/availability/failover_internal.h"
 
+#include <stdlib.h>
+
 #include "chaos/verdict/history/items.h"
 #include "chaos/verdict/history/versions.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
+
+/* ---- Requests by table ---- */
+
+static int by_table(const void *a, const void *b)
+{
+    const struct item_request *x = a, *y = b;
+    return x->item != y->item ? numbers_order(x->item, y->item) : numbers_order(x->at_ns, y->at_ns);
+}
+
+struct item_requests survey_sort_by_table(const struct survey *survey,
+                                          bool (*wanted)(const struct history_op *op))
+{
+    struct item_requests all = {0};
+    uint32_t cap = 0;
+    for (uint32_t i = 0; i < survey->history->count; i++) {
+        const struct history_op *op = &survey->history->ops[i];
+        if (op->table != HISTORY_TABLE_NONE && wanted(op))
+            *array_add(all.at, all.count, cap) =
+                (struct item_request){op->table, op->return_ns, op};
+    }
+    if (all.count > 0)
+        qsort(all.at, all.count, sizeof(*all.at), by_table);
+    return all;
+}
+
+/* Finds the place in `written` of the table's first write to end at this moment or later. */
+static uint32_t find_place(const struct survey *survey, uint16_t table, uint64_t at_ns)
+{
+    const struct item_request sought = {table, at_ns, NULL};
+    uint32_t low = 0, high = survey->written.count;
+    while (low < high) {
+        uint32_t middle = low + (high - low) / 2;
+        if (by_table(&survey->written.at[middle], &sought) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    return low;
+}
+
+const struct history_op *survey_find_last_write(const struct survey *survey, uint16_t table,
+                                                uint64_t at_ns)
+{
+    uint32_t place = find_place(survey, table, at_ns);
+    return place > 0 && survey->written.at[place - 1].item == table
+               ? survey->written.at[place - 1].op
+               : NULL;
+}
+
+/* ---- The longest waits ---- */
 
 /* Of two equal waits, one without a doubt is told. Otherwise the earlier one is. */
 static void raise_wait(struct failover_wait *longest, const struct failover_wait *wait)
@@ -44,13 +96,56 @@ static void give_to_table(const struct survey *survey, const struct failover_wai
         raise_wait(survey->of_no_table, wait);
 }
 
+/* Keeps a wait with its table's next write, for share_by_transactions. */
+static void keep_for_transactions(const struct survey *survey, const struct failover_wait *wait)
+{
+    const struct history_op *first = wait->from.op;
+    if (survey->waits_before == NULL || first == NULL || rto_was_available(first) ||
+        wait->ns >= RTO_UNKNOWN)
+        return;
+    uint32_t place = find_place(survey, first->table, wait->to.at_ns);
+    if (place == survey->written.count || survey->written.at[place].item != first->table)
+        return;
+    if (survey->waits_before[place] == NULL)
+        survey->waits_before[place] = xcalloc(1, sizeof(*wait));
+    raise_wait(survey->waits_before[place], wait);
+}
+
+/* A Region serves again a little before the end of its stop is recorded. */
+static bool is_ended_by_repair(const struct survey *survey, const struct failover_wait *wait)
+{
+    const struct history_op *first = wait->from.op, *last = wait->to.op;
+    if (first == NULL || last == NULL || first->region != last->region ||
+        rto_was_available(first) || !history_is_good(last))
+        return false;
+    const struct stop *stop = stops_find(&survey->stops, first);
+    return stop != NULL && !failover_is_pause(last->return_ns, stop->to_ns);
+}
+
+static void complete(const struct survey *survey, struct failover_wait *wait)
+{
+    wait->history = survey->history;
+    wait->ended_by_repair = is_ended_by_repair(survey, wait);
+    if (wait->ns == 0)
+        wait->ns = numbers_since(wait->from.at_ns, wait->to.at_ns);
+}
+
+void survey_note_for_table(const struct survey *survey, uint16_t table, struct failover_wait wait)
+{
+    struct failover_table *figures = table_of(survey, table);
+    complete(survey, &wait);
+    if (figures != NULL)
+        raise_bounds(&figures->time, &wait);
+}
+
 void survey_note(const struct survey *survey, struct failover_wait wait)
 {
-    wait.history = survey->history;
-    if (wait.ns == 0)
-        wait.ns = numbers_since(wait.from.at_ns, wait.to.at_ns);
-    raise_bounds(&survey->figures->time, &wait);
+    complete(survey, &wait);
     give_to_table(survey, &wait);
+    keep_for_transactions(survey, &wait);
+    if (wait.doubt == FAILOVER_PERHAPS_HELD && survey->options->has_unjudged)
+        return;
+    raise_bounds(&survey->figures->time, &wait);
     if (wait.kind == FAILOVER_OF_TABLE || wait.kind == FAILOVER_OF_PROGRAM)
         raise_bounds(&survey->figures->standstill, &wait);
 }
@@ -139,6 +234,36 @@ static void note_later_writes(const struct survey *survey)
     }
 }
 
+/* Raises the upper bound of each table that this write's request also writes. */
+static void give_to_partners(const struct survey *survey, const struct history_op *write,
+                             struct failover_wait wait)
+{
+    const struct history *history = survey->history;
+    const struct history_op *op = write;
+    wait.doubt = FAILOVER_OF_PARTNER;
+    while (op > history->ops && history_share_request(op - 1, write))
+        op--;
+    for (; op < history->ops + history->count && history_share_request(op, write); op++) {
+        struct failover_table *table = table_of(survey, op->table);
+        if (table != NULL && failover_is_write(op) && wait.ns > table->time.most.ns)
+            table->time.most = wait;
+    }
+}
+
+static void share_by_transactions(const struct survey *survey)
+{
+    struct failover_wait longest = {0};
+    for (uint32_t i = 0; i < survey->written.count; i++) {
+        const struct history_op *op = survey->written.at[i].op;
+        if (i > 0 && survey->written.at[i - 1].item != op->table)
+            longest = (struct failover_wait){0};
+        if (survey->waits_before[i] != NULL)
+            raise_wait(&longest, survey->waits_before[i]);
+        if (longest.ns > 0 && op->transactional && versions_work_of(survey->history, op).unit == 0)
+            give_to_partners(survey, op, longest);
+    }
+}
+
 static void conclude_tables(const struct survey *survey)
 {
     struct failover_wait shared = *survey->of_no_table;
@@ -147,14 +272,46 @@ static void conclude_tables(const struct survey *survey)
     for (uint32_t i = 0; i < survey->options->table_count; i++)
         if (shared.ns > survey->options->tables[i].time.most.ns)
             survey->options->tables[i].time.most = shared;
+    share_by_transactions(survey);
     mark_tried(survey);
+}
+
+/* Runs the parts that follow the first pass. */
+static void measure_waits(struct survey *survey)
+{
+    const struct failover_options *options = survey->options;
+    bool failed = survey->figures->failures > 0;
+    if (failed && options->program) {
+        survey->written = survey_sort_by_table(survey, survey_is_acknowledged);
+        survey->waits_before = xcalloc(survey->written.count, sizeof(struct failover_wait *));
+    }
+    units_measure(survey);
+    if (failed)
+        retries_measure(survey);
+    if (failed || (options->program && options->fault_count > 0))
+        standstills_measure(survey);
+    if (options->until_ns != 0)
+        note_later_writes(survey);
+    if (options->tables != NULL)
+        conclude_tables(survey);
+    for (uint32_t i = 0; i < survey->written.count; i++)
+        free(survey->waits_before[i]);
+    free(survey->waits_before);
+    free(survey->written.at);
 }
 
 void failover_measure(const struct history *history, const struct failover_options *options,
                       struct failover_figures *ret)
 {
     bool *unretried cleanup(array_free) = xcalloc(history->count, sizeof(*unretried));
-    struct survey survey = {history, options, ret, unretried, 0, &(struct failover_wait){0}};
+    uint32_t *served cleanup(array_free) = xcalloc(history->count, sizeof(*served));
+    struct survey survey = {history,
+                            options,
+                            ret,
+                            unretried,
+                            .of_no_table = &(struct failover_wait){0},
+                            .stops = stops_index(options),
+                            .served = served};
     uint64_t first_bad_ns = UINT64_MAX, last_bad_ns = 0;
     *ret = (struct failover_figures){0};
     for (uint32_t i = 0; i < history->count; i++) {
@@ -173,16 +330,15 @@ void failover_measure(const struct history *history, const struct failover_optio
             time_write(&survey, op);
     }
     ret->error_span_ns = numbers_since(first_bad_ns, last_bad_ns);
-    if (ret->writes == 0)
-        return;
-    units_measure(&survey);
-    if (ret->failures > 0)
-        retries_measure(&survey);
-    if (ret->failures > 0 || (options->program && options->fault_count > 0))
-        standstills_measure(&survey);
-    if (options->until_ns != 0)
-        note_later_writes(&survey);
-    if (options->tables != NULL)
-        conclude_tables(&survey);
+    survey.calm_until_ns = first_bad_ns;
+    if (options->fault_count > 0)
+        numbers_lower(&survey.calm_until_ns, options->faults[0].from_ns);
+    if (ret->writes > 0 || (options->program && ret->failures > 0))
+        measure_waits(&survey);
+    if (ret->time.least.kind == 0)
+        ret->time = (struct failover_bounds){0};
+    if (options->on_outage != NULL && survey.stops.count > 0)
+        outages_measure(&survey);
+    free(survey.stops.at);
     check(ret->time.least.ns <= ret->time.most.ns && ret->bad_writes <= ret->writes);
 }

@@ -11,6 +11,26 @@
 
 #include "chaos/verdict/check/availability/rto.h"
 
+/* What the program did with one table while a Region was stopped. The gravest comes last. */
+enum failover_conduct {
+    FAILOVER_UNTRIED,
+    FAILOVER_MOVED,        /* another Region acknowledged a write */
+    FAILOVER_IDLE,         /* of no table: the program tried no write at all */
+    FAILOVER_USERS_STAYED, /* the users of a service had errors there to the end; the judge finds
+                              that */
+    FAILOVER_HOME_STAYED,  /* no item of that home was written elsewhere; likewise */
+    FAILOVER_GAVE_UP,      /* writes failed there without a retry until the last second */
+    FAILOVER_STAYED        /* it tried, and no other Region acknowledged a write */
+};
+
+struct failover_outage {
+    uint64_t from_ns, to_ns; /* to: UINT64_MAX if it never ended */
+    enum failover_conduct conduct;
+    uint16_t table; /* 0: none */
+    uint8_t region;
+    bool left_behind; /* a request failed there, and its item's next success was not elsewhere */
+};
+
 struct failover_options {
     bool program;                   /* false: a built-in workload, which has only waits 1 and 2 */
     bool ongoing;                   /* the client of an UNFINISHED request still waits */
@@ -19,6 +39,12 @@ struct failover_options {
     struct failover_table *tables; /* to fill, by history_op.table; may be NULL */
     uint32_t table_count;
     uint64_t until_ns; /* of --until: the history has later writes as evidence. Else 0 */
+    uint64_t since_ns; /* of --since; else 0 */
+    bool has_unjudged; /* of its tables; range 4 then counts only for each table's own time */
+    /* Called for each table that was tried in an outage, and once for the outage without a table.
+     * May be NULL. */
+    void (*on_outage)(void *context, struct failover_outage outage);
+    void *context;
 };
 
 /* Whose wait it is. The first four have the numbers of the manual. */
@@ -34,8 +60,10 @@ enum failover_kind {
 enum failover_doubt {
     FAILOVER_SURE,
     FAILOVER_PERHAPS_RETRY,  /* range 1 */
-    FAILOVER_PERHAPS_IDLE,   /* range 2 */
+    FAILOVER_PERHAPS_IDLE,   /* ranges 2 and 5 */
     FAILOVER_PERHAPS_OUTAGE, /* range 3 */
+    FAILOVER_PERHAPS_HELD,   /* range 4 */
+    FAILOVER_OF_PARTNER,     /* of one table: another table of its transaction waited */
     FAILOVER_NO_WRITE,       /* none has followed the beginning of wait 3 */
     FAILOVER_WAITING,        /* a client still waits for its answer */
     FAILOVER_ENDS_LATER,     /* it may go on after until_ns */
@@ -57,6 +85,7 @@ struct failover_wait {
     enum failover_doubt doubt;
     struct failover_mark from, to;
     const struct history *history; /* that has the marks' requests */
+    bool ended_by_repair; /* in the Region where it began, once that Region's stop was over */
 };
 
 struct failover_bounds {
@@ -81,14 +110,14 @@ struct failover_items {
 
 /* Each item of a request counts by itself. */
 struct failover_figures {
-    uint32_t writes;          /* 0: there is no failover time */
+    uint32_t writes;
     uint32_t bad_writes;      /* of them */
     uint32_t unretried;       /* of those */
     uint32_t perhaps_retried; /* of the unretried ones, after until_ns */
     uint32_t failures;        /* requests of any kind that were bad or slow */
     uint32_t waiting;         /* of them */
     uint64_t error_span_ns;
-    struct failover_bounds time;
+    struct failover_bounds time;       /* all zero: there is no failover time */
     struct failover_bounds standstill; /* of waits 2 and 3 alone */
     struct failover_items items;
 };

@@ -33,8 +33,8 @@ static int by_item(const void *a, const void *b)
     const struct item_request *x = a, *y = b;
     if (x->item != y->item)
         return numbers_order(x->item, y->item);
-    if (x->start_ns != y->start_ns)
-        return numbers_order(x->start_ns, y->start_ns);
+    if (x->at_ns != y->at_ns)
+        return numbers_order(x->at_ns, y->at_ns);
     int good = history_is_good(x->op) - history_is_good(y->op);
     return good != 0 ? good : (x->op > y->op) - (x->op < y->op);
 }
@@ -127,12 +127,33 @@ static uint32_t find_next(struct item_requests tries, uint32_t place)
     uint32_t low = place + 1, high = tries.count;
     while (low < high) {
         uint32_t middle = low + (high - low) / 2;
-        if (tries.at[middle].start_ns < from_ns)
+        if (tries.at[middle].at_ns < from_ns)
             low = middle + 1;
         else
             high = middle;
     }
     return low;
+}
+
+/* Fills survey.served. The good items of a page or a batch read with a bad part serve nothing. */
+static void find_served(const struct survey *survey, struct item_requests all)
+{
+    const struct history_op *ops = survey->history->ops, *bad = NULL;
+    /* By place: 1 + the good operation that ends first, of those from there on. */
+    uint32_t *first cleanup(array_free) = xcalloc(all.count + 1, sizeof(*first));
+    for (uint32_t i = 0; i < all.count; i++) {
+        const struct history_op *op = all.at[i].op;
+        if (!history_is_good(op))
+            bad = op;
+        else if (bad == NULL || !history_share_request(bad, op))
+            first[i] = 1 + (uint32_t)(op - ops);
+    }
+    for (uint32_t i = all.count; i-- > 0;) {
+        const struct history_op *op = all.at[i].op;
+        survey->served[op - ops] = first[first[i] != 0 ? i : find_next(all, i)];
+        if (first[i] == 0 || (first[i + 1] != 0 && ops[first[i + 1] - 1].return_ns < op->return_ns))
+            first[i] = first[i + 1];
+    }
 }
 
 static bool is_equal(const struct history_op *a, const struct history_op *b)
@@ -202,6 +223,7 @@ void retries_measure(const struct survey *survey)
         while (to < all.count && all.at[to].item == all.at[from].item)
             to++;
         const struct item_requests item = {all.at + from, to - from};
+        find_served(survey, item);
         follow(survey, keep_tries(survey->history, item), rewritten);
     }
     free(rewritten);

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Waits 2 and 3, and ranges 2 and 3. Each of them runs from a failure or a stop to something that
+/* Waits 2 and 3, and ranges 2 to 5. Each of them runs from a failure or a stop to something that
  * began later. So one sweep goes backwards through the beginnings, and knows at each of them what
  * comes next. */
 
@@ -32,6 +32,8 @@ struct sweep {
     struct timeline faults;     /* their starts */
     struct lane program, *tables;
     struct failover_mark quiet; /* where the next second without a failure begins (range 2) */
+    /* The start of the next write, or failure that no other Region serves (range 5). */
+    uint64_t busy_ns;
     /* By Region: the last write without a retry before the next acknowledged one (range 3). */
     const struct history_op *unretried[HISTORY_REGIONS_MAX];
 };
@@ -61,6 +63,17 @@ static struct lane *lane_of(const struct sweep *sweep, const struct history_op *
     return &sweep->tables[op->table == HISTORY_TABLE_NONE ? sweep->survey->table_count : op->table];
 }
 
+/* Lets a bad request begin again with a stop that met it in flight. */
+static void add_if_in_flight(struct sweep *sweep, uint32_t number)
+{
+    const struct history_op *op = &sweep->survey->history->ops[number];
+    const struct stop *stop = stops_find(&sweep->survey->stops, op);
+    if (stop == NULL || stop->from_ns <= op->intended_ns)
+        return;
+    timeline_add(&sweep->beginnings, stop->from_ns, number);
+    timeline_add(&sweep->failures, stop->from_ns, op->return_ns);
+}
+
 static void fill_timelines(struct sweep *sweep)
 {
     const struct history *history = sweep->survey->history;
@@ -74,6 +87,8 @@ static void fill_timelines(struct sweep *sweep)
             timeline_add(&sweep->written, op->return_ns, i);
         if (!rto_was_available(op))
             timeline_add(&sweep->failures, op->intended_ns, op->return_ns);
+        if (!history_is_good(op) && options->program)
+            add_if_in_flight(sweep, i);
         if (failover_is_write(op) && history_is_good(op)) {
             numbers_raise(&sweep->program.good_ns, op->intended_ns);
             numbers_raise(&lane_of(sweep, op)->good_ns, op->intended_ns);
@@ -118,6 +133,13 @@ static bool has_survived(const struct sweep *sweep, const struct lane *lane, uin
     return lane->good_ns > 0 && lane->good_ns >= since_ns;
 }
 
+/* Whether a wait from that moment, which no write ends, is only a brief error at the run's end. */
+static bool is_brief(const struct sweep *sweep, const struct lane *lane, uint64_t at_ns)
+{
+    return (lane->failure == NULL || !failover_is_pause(at_ns, lane->failure->return_ns)) &&
+           has_survived(sweep, lane, at_ns);
+}
+
 /* ---- Waits ---- */
 
 static void note_standstill(const struct sweep *sweep, const struct lane *lane,
@@ -134,7 +156,7 @@ static void note_standstill(const struct sweep *sweep, const struct lane *lane,
         least.to = idle ? quiet : most.to;
     } else {
         least.to = lane->failure != NULL ? survey_end_of(lane->failure) : from;
-        if (!failover_is_pause(from.at_ns, least.to.at_ns) && has_survived(sweep, lane, from.at_ns))
+        if (is_brief(sweep, lane, from.at_ns))
             return;
         least.to = quiet.at_ns < least.to.at_ns ? quiet : least.to;
         most.doubt = kind == FAILOVER_OF_PROGRAM ? FAILOVER_NO_WRITE
@@ -148,10 +170,42 @@ static void note_standstill(const struct sweep *sweep, const struct lane *lane,
     survey_note(survey, most);
 }
 
-static void begin_with_failure(struct sweep *sweep, const struct history_op *op)
+/* Notes range 4. In a history without writes, it notes each failure until it is served. */
+static void begin_with_read(const struct sweep *sweep, struct failover_mark from)
 {
     const struct survey *survey = sweep->survey;
-    const struct failover_mark from = survey_start_of(op);
+    const struct lane *lane = lane_of(sweep, from.op);
+    const struct history_op *last = survey_find_last_write(survey, from.op->table, from.at_ns);
+    const struct history_op *end = survey_served_by(survey, from.op);
+    bool held = last != NULL && last->region == from.op->region &&
+                stops_find(&survey->stops, from.op) != NULL &&
+                (lane->next != NULL || !is_brief(sweep, lane, from.at_ns));
+    if (!held && survey->figures->writes > 0)
+        return;
+    if (end == NULL || (lane->next != NULL && lane->next->return_ns < end->return_ns))
+        end = lane->next;
+    struct failover_wait wait = {end == NULL ? RTO_UNKNOWN : 0,
+                                 held ? FAILOVER_OF_TABLE : FAILOVER_OF_REQUEST,
+                                 FAILOVER_PERHAPS_HELD, .from = from};
+    if (end != NULL)
+        wait.to = survey_end_of(end);
+    survey_note(survey, wait);
+}
+
+/* Finds where the lower bound of the program's wait from this failure ends: ranges 2 and 5. */
+static struct failover_mark find_idle(const struct sweep *sweep, const struct history_op *op)
+{
+    const struct history_op *served = survey_served_by(sweep->survey, op);
+    return served != NULL && served->return_ns < sweep->quiet.at_ns &&
+                   failover_is_pause(served->return_ns, sweep->busy_ns)
+               ? survey_end_of(served)
+               : sweep->quiet;
+}
+
+static void begin_with_failure(struct sweep *sweep, struct failover_mark from)
+{
+    const struct survey *survey = sweep->survey;
+    const struct history_op *op = from.op;
     bool bad_write = failover_is_write(op) && !history_is_good(op);
     if (survey_is_acknowledged(op)) { /* a slow write ends its own wait at the latest */
         struct lane lane = *lane_of(sweep, op);
@@ -166,8 +220,10 @@ static void begin_with_failure(struct sweep *sweep, const struct history_op *op)
         return;
     const struct history_op *last = find_last_write(sweep, from.at_ns);
     if (last != NULL ? last->region == op->region : bad_write)
-        note_standstill(sweep, &sweep->program, FAILOVER_OF_PROGRAM, from, sweep->quiet);
-    if (!survey->unretried[op - survey->history->ops])
+        note_standstill(sweep, &sweep->program, FAILOVER_OF_PROGRAM, from, find_idle(sweep, op));
+    if (!failover_is_write(op))
+        begin_with_read(sweep, from);
+    if (!survey->unretried[op - survey->history->ops] || from.at_ns != op->intended_ns)
         return;
     const struct history_op **end = &sweep->unretried[op->region % HISTORY_REGIONS_MAX];
     if (*end == NULL || (*end)->return_ns < op->return_ns)
@@ -213,8 +269,13 @@ static void pass_write(struct lane *lane, const struct history_op *op)
  * its writes are not the next ones. So each moment takes three steps. */
 enum step { ANSWERS, WAITS, WRITES, STEP_COUNT };
 
-static void pass_request(struct sweep *sweep, enum step step, const struct history_op *op)
+static void pass_request(struct sweep *sweep, enum step step, const struct history_op *op,
+                         uint64_t at_ns)
 {
+    if (step == ANSWERS &&
+        (failover_is_write(op) ||
+         (!rto_was_available(op) && !survey_is_served_elsewhere(sweep->survey, op))))
+        sweep->busy_ns = at_ns;
     if (step == ANSWERS && history_is_good(op))
         pass_quiet(sweep, survey_end_of(op));
     if (step == ANSWERS && !rto_was_available(op)) {
@@ -222,7 +283,7 @@ static void pass_request(struct sweep *sweep, enum step step, const struct histo
         pass_failure(lane_of(sweep, op), op);
     }
     if (step == WAITS && !rto_was_available(op))
-        begin_with_failure(sweep, op);
+        begin_with_failure(sweep, (struct failover_mark){at_ns, .op = op});
     if (step == WRITES && survey_is_acknowledged(op)) {
         pass_write(&sweep->program, op);
         pass_write(lane_of(sweep, op), op);
@@ -230,11 +291,11 @@ static void pass_request(struct sweep *sweep, enum step step, const struct histo
     }
 }
 
-static void pass(struct sweep *sweep, enum step step, uint64_t number)
+static void pass(struct sweep *sweep, enum step step, uint64_t number, uint64_t at_ns)
 {
     const struct history *history = sweep->survey->history;
     if (number < history->count) {
-        pass_request(sweep, step, &history->ops[number]);
+        pass_request(sweep, step, &history->ops[number], at_ns);
         return;
     }
     const struct rto_fault *stop = &sweep->survey->options->faults[(number - history->count) / 2];
@@ -247,15 +308,17 @@ static void pass(struct sweep *sweep, enum step step, uint64_t number)
 
 void standstills_measure(const struct survey *survey)
 {
-    size_t faults = survey->options->fault_count;
+    size_t faults = survey->options->fault_count, failures = survey->figures->failures;
     struct lane *tables cleanup(array_free) = xcalloc(survey->table_count + 1, sizeof(*tables));
     struct sweep sweep = {survey,
-                          .beginnings = timeline_new(survey->history->count + 2 * faults),
+                          .beginnings =
+                              timeline_new(survey->history->count + failures + 2 * faults),
                           .written = timeline_new(survey->figures->writes),
-                          .failures = timeline_new(survey->figures->failures),
+                          .failures = timeline_new(2 * failures),
                           .faults = timeline_new(faults),
                           .tables = tables,
-                          .quiet.at_ns = UINT64_MAX};
+                          .quiet.at_ns = UINT64_MAX,
+                          .busy_ns = UINT64_MAX};
     struct timeline *all[] = {&sweep.beginnings, &sweep.written, &sweep.failures, &sweep.faults};
     fill_timelines(&sweep);
     for (size_t i = 0; i < array_len(all); i++)
@@ -267,7 +330,7 @@ void standstills_measure(const struct survey *survey)
             from--;
         for (enum step step = 0; step < STEP_COUNT; step++)
             for (uint32_t i = from; i < to; i++)
-                pass(&sweep, step, sweep.beginnings.values[i]);
+                pass(&sweep, step, sweep.beginnings.values[i], sweep.beginnings.at_ns[i]);
     }
     for (size_t i = 0; i < array_len(all); i++) {
         free(all[i]->at_ns);

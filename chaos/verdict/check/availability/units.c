@@ -11,7 +11,7 @@
 
 struct unit {
     const struct history_op *first, *last; /* NULL: none of its requests counts */
-    bool waiting, has_bad_write;
+    bool waiting, has_failure, has_bad_write;
 };
 
 static uint64_t waited_ns(const struct history *history, const struct history_op *op)
@@ -28,27 +28,46 @@ static void add_request(const struct survey *survey, struct unit *unit, const st
     if (unit->last == NULL || op->return_ns > unit->last->return_ns)
         unit->last = op;
     unit->has_bad_write |= failover_is_write(op) && !history_is_good(op);
+    unit->has_failure |= !rto_was_available(op);
     unit->waiting |= survey_is_waiting(survey, op);
+}
+
+/* Whether a fault or a failure can have delayed the unit. Those before --since are not known. */
+static bool counts(const struct survey *survey, const struct unit *unit)
+{
+    return unit->first != NULL &&
+           (unit->has_failure || unit->last->return_ns >= survey->calm_until_ns ||
+            numbers_since(waited_ns(survey->history, unit->first), unit->first->intended_ns) <
+                survey->options->since_ns);
+}
+
+static struct failover_wait wait_of(const struct survey *survey, const struct unit *unit)
+{
+    const struct failover_mark from = survey_start_of(unit->first), to = survey_end_of(unit->last);
+    uint64_t ns = to.at_ns - from.at_ns + waited_ns(survey->history, unit->first);
+    return (struct failover_wait){ns, FAILOVER_OF_UNIT, .from = from, .to = to};
+}
+
+static struct failover_wait open_wait_of(const struct unit *unit)
+{
+    return (struct failover_wait){RTO_UNKNOWN, FAILOVER_OF_UNIT, FAILOVER_WAITING,
+                                  .from = survey_start_of(unit->first)};
 }
 
 static void note_unit(const struct survey *survey, const struct unit *unit)
 {
-    if (unit->first == NULL)
+    if (!counts(survey, unit))
         return;
-    const struct failover_mark from = survey_start_of(unit->first), to = survey_end_of(unit->last);
-    uint64_t ns = to.at_ns - from.at_ns + waited_ns(survey->history, unit->first);
-    survey_note(survey, (struct failover_wait){ns, FAILOVER_OF_UNIT, .from = from, .to = to});
+    survey_note(survey, wait_of(survey, unit));
     if (unit->waiting)
-        survey_note(survey, (struct failover_wait){RTO_UNKNOWN, FAILOVER_OF_UNIT, FAILOVER_WAITING,
-                                                   .from = from});
+        survey_note(survey, open_wait_of(unit));
 }
 
 /* Any later write of a unit to the same table retries a bad one. So the latest comes first. */
 static int by_table(const void *a, const void *b)
 {
     const struct item_request *x = a, *y = b;
-    return x->item != y->item ? numbers_order(x->item, y->item)
-                              : numbers_order(y->start_ns, x->start_ns);
+    return x->item != y->item ? numbers_order(x->item, y->item) : numbers_order(y->at_ns, x->at_ns);
 }
 
 static void find_unretried(const struct survey *survey, const struct unit *units)
@@ -66,7 +85,7 @@ static void find_unretried(const struct survey *survey, const struct unit *units
         qsort(writes, count, sizeof(*writes), by_table);
     for (uint32_t i = 0, latest = 0; i < count; i++) {
         latest = writes[i].item == writes[latest].item ? latest : i;
-        if (writes[i].start_ns == writes[latest].start_ns)
+        if (writes[i].at_ns == writes[latest].at_ns)
             survey_note_unretried(survey, writes[i].op);
     }
 }
@@ -87,5 +106,13 @@ void units_measure(const struct survey *survey)
     }
     for (uint32_t i = 1; i < history->versions->unit_count; i++)
         note_unit(survey, &units[i]);
+    for (const struct history_op *op = history->ops; op < end; op++) {
+        const struct unit *unit = &units[versions_work_of(history, op).unit];
+        if (!failover_is_write(op) || !counts(survey, unit))
+            continue;
+        survey_note_for_table(survey, op->table, wait_of(survey, unit));
+        if (unit->waiting)
+            survey_note_for_table(survey, op->table, open_wait_of(unit));
+    }
     find_unretried(survey, units);
 }

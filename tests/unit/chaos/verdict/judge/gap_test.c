@@ -22,16 +22,16 @@ static const struct {
 } expected[GAP_KIND_COUNT] = {
     [GAP_JOURNAL] = {.note = "journal_gap",
                      LOSSES FINDINGS OF_REQUESTS " writes stale_reads ",
-                     WAITS RATES OF_READS},
+                     WAITS RATES OF_READS " failed_over "},
     [GAP_FORGOTTEN] = {.note = "history_forgotten",
                        LOSSES FINDINGS OF_REQUESTS WAITS HANDLED
                        " writes stale_reads strays lag phantoms zombies user_outage ",
                        RATES OF_READS " converged converge takeover failback exit_code "
-                                      "user_error_rate routed "},
-    [GAP_FAILURE_KEYLESS] = {.note = "write_too_large", OF_REQUESTS, WAITS RATES},
-    [GAP_BODIES_UNREAD] = {.note = "bodies_unread", OF_REQUESTS, WAITS RATES},
+                                      "user_error_rate routed failed_over "},
+    [GAP_FAILURE_KEYLESS] = {.note = "write_too_large", OF_REQUESTS, WAITS RATES " failed_over "},
+    [GAP_BODIES_UNREAD] = {.note = "bodies_unread", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_CALLS_UNSEEN] = {.note = "calls_unseen", OF_REQUESTS, WAITS RATES},
-    [GAP_FAULTS_UNSEEN] = {.note = "faults_unseen", OF_REQUESTS, WAITS RATES},
+    [GAP_FAULTS_UNSEEN] = {.note = "faults_unseen", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_TABLE_UNREADABLE] = {.note = "key_lost", SIZES COUNTS " lost_other "},
     [GAP_TABLE_UNTRACED] = {.note = "losses_uncounted", LOSSES FINDINGS},
     [GAP_TABLE_EMPTIED] = {.note = "table_emptied", SIZES COUNTS},

@@ -386,6 +386,8 @@ const struct command command_table[] = {
      "judge by, or an expectation cannot be judged, 4 over a limit of time.",
      OPTIONS({"rpo", "N|TIME", "Expect at most N lost writes, or none older than TIME",
               THRESHOLD},
+             {"at-risk", "N|TIME", "Expect at most N unreplicated writes at any moment before an "
+              "outage, or none older than TIME", THRESHOLD},
              {"missing", "N", "Expect at most N acknowledged writes that are lost or overwritten",
               THRESHOLD},
              {"failover", "TIME", "Expect no longer wait for a successful write",

@@ -51,7 +51,7 @@ static const struct option_row options[] = {
      "is written, or when the service first responds",
      MEMBER(plan.before), .abbreviations = {"b"}},
     {"after", "TIME", "How long the program may go on afterwards (default: 15s)",
-     MEMBER(plan.after)},
+     MEMBER(plan.after), .abbreviations = {"a"}},
     {.help = "The cluster:", .group = 2},
     {"cluster", "FILE", "Take the whole cluster from a file of `tidemark up --config`",
      MEMBER(cluster_file)},
@@ -74,6 +74,8 @@ static const struct option_row options[] = {
     {"routed", NULL, "The writes must show that routing by home rules works", MEMBER(plan.routed)},
     {"rpo", "N|TIME", "Acknowledged writes that only the lost Region has, or the oldest one's age",
      THRESHOLD, .abbreviations = {"r"}},
+    {"at-risk", "N|TIME", "The peak of the unreplicated writes before the loss, or of their age",
+     THRESHOLD},
     {"missing", "N", "Acknowledged writes that are lost or overwritten", THRESHOLD},
     {"failover", "TIME", "The failover time: the longest wait for a write", THRESHOLD},
     {"error-span", "TIME", "From the first bad request to the last", THRESHOLD},
@@ -84,8 +86,8 @@ static const struct option_row options[] = {
     {"user-outage", "TIME", "From the users' first error to their last", THRESHOLD,
      .abbreviations = {"u"}},
     {"both-wrote", "TIME", "The time of writes in two Regions at once", THRESHOLD},
-    {"judge", "TABLE", "Apply --routed, --rpo, --missing and --failover to this table alone; "
-     "repeatable", MEMBER(plan.tables)},
+    {"judge", "TABLE", "Apply --routed, --rpo, --at-risk, --missing and --failover to this table "
+     "alone; repeatable", MEMBER(plan.tables)},
     {"no-failover", "TABLE", "The program, or this table, waits for the Region on purpose; "
      "repeatable", .take = take_no_failover, .optional = true},
     {.help = "The run:", .group = 5},

@@ -48,6 +48,8 @@ static json_t *limits_of(const struct drill_plan *plan, const struct config *con
         {plan->disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT,
          given(plan, METRIC_RPO_COUNT, NULL)},
         {plan->disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, given(plan, METRIC_RPO_TIME, NULL)},
+        {METRIC_AT_RISK_COUNT, given(plan, METRIC_AT_RISK_COUNT, NULL)},
+        {METRIC_AT_RISK_TIME, given(plan, METRIC_AT_RISK_TIME, NULL)},
         {METRIC_MISSING, given(plan, METRIC_MISSING, NULL)},
     };
     json_t *limits = json_object();

@@ -192,6 +192,8 @@ routes:
       - {name: routed, in: query, schema: {type: boolean, const: true}, description: As `--routed`.}
       - {name: table, in: query, schema: {type: string}, description: As `--table`.}
       - {name: max_rpo_seconds, in: query, schema: {type: string}, description: As `--rpo` with a time.}
+      - {name: max_at_risk_count, in: query, schema: {type: integer}, description: As `--at-risk`.}
+      - {name: max_at_risk_seconds, in: query, schema: {type: string}, description: As `--at-risk` with a time.}
       - {name: max_failover, in: query, schema: {type: string}, description: As `--failover`.}
       - {name: max_error_span, in: query, schema: {type: string}, description: As `--error-span`.}
       - {name: max_user_outage, in: query, schema: {type: string}, description: As `--user-outage`.}

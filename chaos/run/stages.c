@@ -163,6 +163,7 @@ static void end(struct run *run)
     run->evidence.ended_ns = run->loop.mono_ns;
     if (run->watch != NULL)
         groups_note_open_gaps(watch_groups(run->watch), &run->evidence);
+    watch_add_peaks(run->watch, &run->evidence);
     load_conclude(&run->load, &run->evidence);
     note_down(run);
     run_end_faults(run);

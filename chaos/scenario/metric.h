@@ -148,7 +148,13 @@
            .option = "routed")                                                                     \
     METRIC(FAILED_OVER, "failed_over", BOOL, BY_TABLE, keyed, failed_over,                         \
            PROGRAMS("only a program (`kind: exec`) chooses its Regions"),                          \
-           "Whether the program was seen to move its writes elsewhere while a Region was stopped")
+           "Whether the program was seen to move its writes elsewhere while a Region was stopped") \
+    METRIC(AT_RISK_COUNT, "at_risk_count", NUMBER, BY_TABLE, keyed, at_risk, EVERY_RUN,            \
+           "The most acknowledged writes that no other Region had confirmed, before any outage",   \
+           .option = "at-risk")                                                                    \
+    METRIC(AT_RISK_TIME, "at_risk_seconds", TIME, BY_TABLE, keyed, at_risk, EVERY_RUN,             \
+           "The greatest age of a write that no other Region had confirmed, before any outage",    \
+           .option = "at-risk")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

@@ -184,6 +184,8 @@ void table_free(struct table_state *table)
     streams_free(table);
     cuts_free(table);
     check(!table->restore);
+    for (uint32_t i = 0; table->partitions && i < table->d.table.partition_count; i++)
+        lag_ring_deinit(&table->partitions[i].at_risk);
     list_remove(&table->posted);
     list_each(link, spare, &table->parked)
     {

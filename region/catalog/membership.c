@@ -32,6 +32,7 @@
 #include "region/catalog/transition.h"
 #include "region/data/purge.h"
 #include "region/data/replicate.h"
+#include "region/state/at_risk.h"
 #include "region/strong/strong.h"
 
 struct member *group_member(struct description *d, uint16_t region)
@@ -293,6 +294,7 @@ static void close_partitions(struct region *region, struct table_state *table)
         if (partition->collect)
             purge_abandon(partition->collect);
         list_remove(&partition->dirty);
+        at_risk_close(region, partition);
         replicator_close(region->replicator, partition->replica);
         partition->replica = NULL;
         partition->caught_up = 0;

@@ -28,6 +28,7 @@
 #include "region/data/purge.h"
 #include "region/data/replicate.h"
 #include "region/data/window.h"
+#include "region/state/at_risk.h"
 #include "region/state/fetch.h"
 #include "region/state/home_tally.h"
 #include "region/state/log_figures.h"
@@ -438,6 +439,7 @@ void region_step(struct region *region, const struct region_input *in, struct re
     } while (events_pending(region));
     if (region->forwards)
         forward_turn_replies(region);
+    at_risk_flush(region);
     *out = (struct region_output){.at = region->effects, .count = region->effect_count};
 }
 

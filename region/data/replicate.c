@@ -10,6 +10,7 @@
 #include "region/data/ledger_rows.h"
 #include "region/data/purge.h"
 #include "region/monitor/monitor.h"
+#include "region/state/at_risk.h"
 #include "region/state/events.h"
 #include "region/state/fetch.h"
 
@@ -157,6 +158,7 @@ static void perform(struct region *region, const struct replicator_effect *effec
         note_caught_up(region, partition_of(effect->replica), effect->peer);
         return;
     case REPLICATOR_ACKED:
+        at_risk_confirm(region, partition_of(effect->replica), effect->seq);
         return;
     case REPLICATOR_ORPHANS_SHARED:
         forget_orphans(region, partition_of(effect->replica), effect->vv);

@@ -198,6 +198,12 @@ static bool listen_on_ports(struct node *node, char *error, size_t error_len)
 
 /* ---- Life ---- */
 
+static void post_risk(void *ring, uint16_t region, const struct risk_sample *sample)
+{
+    (void)region;
+    risk_ring_post(ring, sample);
+}
+
 static void start_driver(struct node *node)
 {
     const struct config *config = node->config;
@@ -206,6 +212,11 @@ static void start_driver(struct node *node)
     serve_set_first(node->serve, peer_watch_is_first(&node->peer_watch));
     if (config->metrics_bytes_max > 0 && !config->core.witness_only)
         node->core.monitor = monitor_new(config->core.region, config->metrics_bytes_max);
+    if (node->peer_watch.board && node->peer_watch.own < RISK_RINGS) {
+        struct risk_ring *ring = &board->risks[node->peer_watch.own];
+        node->core.risk = (struct risk_sink){post_risk, ring};
+        risk_ring_post(ring, &(struct risk_sample){RISK_ALL_TABLES, .at_ns = node->loop->mono_ns});
+    }
     node->monitoring = (struct monitoring){node->core.monitor, node->loop, &node->clock, board};
     node->driver = driver_new(&(struct driver_config){
         .loop = node->loop,

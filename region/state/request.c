@@ -5,6 +5,7 @@
 
 #include "conflict/base/plant.h"
 #include "region/monitor/monitor.h"
+#include "region/state/at_risk.h"
 #include "region/state/meter.h"
 
 struct request *request_new(struct region *region, struct op *op, uint64_t token,
@@ -91,6 +92,8 @@ void request_finish(struct region *region, struct request *request)
     check((result->error == API_OK) == (result->outcome == OP_OUTCOME_DONE));
     if (request->op->direct && result->outcome == OP_OUTCOME_DONE)
         count_direct_writes(request);
+    if (result->outcome == OP_OUTCOME_DONE)
+        at_risk_add(region, request->op);
     if (request->op->throttle)
         meter_settle(region, request->op, request->table);
     if (request->op->monitored)

@@ -40,6 +40,7 @@
 #include "region/store/index_row.h"
 #include "region/store/keyspace.h"
 #include "region/table/description.h"
+#include "replicator/lag.h"
 
 enum { NS_PER_MS = 1000000 };
 
@@ -62,6 +63,8 @@ struct partition {
     uint64_t seq_reported;     /* to the replicator */
     uint64_t hlc_durable;      /* of the newest durable local write */
     uint64_t log_bytes_fresh;  /* durable and not yet reported */
+    uint64_t seq_confirmed;    /* by the peer that is furthest along */
+    struct lag_ring at_risk;   /* at_risk.c */
     struct replica *replica;   /* NULL: not shared */
     struct list dirty;         /* region.dirty: has something to report */
     struct list applies;       /* struct apply, in order; the first few may be in flight */
@@ -429,7 +432,9 @@ struct region {
     struct replicator_input *reports;
     uint32_t report_count, report_cap;
     bool reporting;
-    bool peer_up[VV_MAX][2]; /* before the start: streams to be told of */
+    struct table_state *risk_changed; /* at_risk.c: its sample is due in this step; or NULL */
+    bool risk_wrote;                  /* of that sample */
+    bool peer_up[VV_MAX][2];          /* before the start: streams to be told of */
 
     struct table_state *freed; /* at the next step, as the last effects may point there */
     struct index_scratch index;

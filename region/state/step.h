@@ -12,6 +12,7 @@
 #include "conflict/base/trace.h"
 #include "conflict/hlc.h"
 #include "region/op/op.h"
+#include "region/state/risk_sample.h"
 #include "region/store/store.h"
 #include "region/table/table.h"
 #include "replicator/replicator.h"
@@ -93,6 +94,7 @@ struct region_config {
     bool rewound; /* the store may have lost batches that were reported durable; see epoch.h */
     struct trace trace;
     struct monitor *monitor; /* borrowed (region/monitor/monitor.h); NULL: nothing is measured */
+    struct risk_sink risk;   /* all zero: the writes at risk are not counted */
 };
 
 /* How long something takes here that takes so long on AWS. 0 only if transitions are instant. */

@@ -359,4 +359,5 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
         gaps_add(&evidence->gaps, &evidence->arena, record->gaps.at[i]);
     if (job->until_ns != 0 && job->until_ns < evidence->ended_ns)
         end_early(evidence, job->until_ns);
+    watch_add_peaks(config->watch, evidence);
 }

@@ -375,6 +375,7 @@ struct watch *watch_new(struct cluster *cluster, struct evidence *evidence)
     replica_history_init(&watch->heir, evidence->scenario);
     list_init(&watch->waits);
     watch_add_regions(watch);
+    watch->risk = watch_risk_new(watch);
     return watch;
 }
 
@@ -406,6 +407,7 @@ void watch_free(struct watch *watch)
     }
     replica_history_deinit(&watch->replicas);
     replica_history_deinit(&watch->heir);
+    watch_risk_free(watch->risk);
     free(watch);
 }
 

@@ -51,6 +51,8 @@ struct replica_history *watch_history(struct watch *watch);
 /* Counts the writes at the own ports of lost and silent Regions that no status has reported. Only
  * those that may have been made from since_ns on count. */
 uint64_t watch_count_unheard(const struct watch *watch, uint64_t since_ns);
+/* Adds the peaks of the writes at risk to evidence that has its span and faults. Takes NULL. */
+void watch_add_peaks(struct watch *watch, struct evidence *evidence);
 /* Whether the Region's last answer shows no such table, or one without a replica. */
 bool watch_lacks_global(const struct watch *watch, uint32_t index, struct bytes table);
 

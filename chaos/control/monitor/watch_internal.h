@@ -46,6 +46,7 @@ struct watch {
     uint64_t ticks;
     uint64_t leaders; /* bits, as last told */
     struct groups groups;
+    struct watch_risk *risk;
     struct watched regions[SCENARIO_REGIONS_MAX];
     uint32_t count;
     struct region_calls calls;
@@ -64,6 +65,10 @@ static inline uint64_t watch_members(const struct watch *watch, const struct sta
                ? replica_history_members(&watch->replicas, table, UINT64_MAX)
                : 0;
 }
+
+/* watch_risk.c. NULL: the cluster shares no memory with its Regions. */
+struct watch_risk *watch_risk_new(struct watch *watch);
+void watch_risk_free(struct watch_risk *risk);
 
 /* watch_unheard.c. Returns the direct writes that the Region's last process did not report, and
  * that its new one has on its disk. Called for each answer. */

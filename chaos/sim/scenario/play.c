@@ -87,11 +87,20 @@ static void event_run(void *context, const struct sim_event *event)
 
 /* ---- The cluster ---- */
 
+static void take_risk(void *context, uint16_t region, const struct risk_sample *sample)
+{
+    struct play *play = context;
+    for (uint8_t i = 0; i < play->data_count; i++)
+        if (play->scenario->cluster.region[i].id == region)
+            risk_history_add(&play->risks, i, sample);
+}
+
 static void configure(struct play *play)
 {
     struct region_config *config = &play->cluster.config;
     const struct scenario_cluster *cluster = &play->scenario->cluster;
     *config = region_config_default();
+    config->risk = (struct risk_sink){take_risk, play};
     config->clock_mode = cluster->clock == SCENARIO_WALL ? HLC_WALL : HLC_HYBRID;
     config->capacity_declared = cluster->capacity != SCENARIO_CAPACITY_OFF;
     config->capacity_ranges = cluster->capacity == SCENARIO_CAPACITY_RANGES;
@@ -318,6 +327,7 @@ void play_scenario(const struct scenario *scenario, const struct sim_replay *rep
     play->scenario = scenario;
     play->replay = replay;
     play->evidence = evidence;
+    play->risks.record = evidence;
     play->strong = scenario->cluster.mode == SCENARIO_STRONG;
     play->data_count = scenario->cluster.data_count;
     evidence->seed = replay->seed;
@@ -331,6 +341,7 @@ void play_scenario(const struct scenario *scenario, const struct sim_replay *rep
     tell(play, outcome, ret);
     sim_cluster_deinit(&play->cluster);
     play_load_deinit(play);
+    risk_history_deinit(&play->risks);
     free(play->faults);
     arena_deinit(&play->asking_arena);
     free(play);

@@ -272,4 +272,5 @@ void play_end(struct play *play)
     if (evidence->phase_count == 0)
         evidence->began_ns = evidence->ended_ns;
     groups_note_open_gaps(play_groups(play), evidence);
+    risk_history_conclude(&play->risks, evidence);
 }

@@ -12,6 +12,7 @@
 #include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/scenario/play.h"
 #include "chaos/verdict/judge/evidence_course.h"
+#include "chaos/verdict/judge/risk_history.h"
 #include "chaos/workload/draw.h"
 
 enum {
@@ -77,6 +78,7 @@ struct play {
     const struct scenario *scenario;
     const struct sim_replay *replay;
     struct evidence *evidence;
+    struct risk_history risks;
     struct sim_cluster cluster;
     bool strong;
     uint8_t data_count;

@@ -169,6 +169,17 @@ struct evidence_sample {
     } region[SCENARIO_REGIONS_MAX];
 };
 
+/* The peak of one Region's writes at risk, between the span's start and its first stop of a Region
+ * or a link. An upper bound of UINT64_MAX is none. */
+enum { EVIDENCE_PEAKS_MAX = 1 << 16 };
+struct evidence_peak {
+    uint64_t table; /* risk_table_hash of its name; RISK_ALL_TABLES: all together */
+    uint64_t count, count_most;
+    uint64_t age_ns, age_most_ns;
+    uint8_t region;
+    bool written; /* in that time */
+};
+
 struct evidence_stray {
     uint64_t at_ns;
     const char *text;  /* as `tidemark strays` prints it */
@@ -219,6 +230,9 @@ struct evidence {
     uint32_t leader_gap_count, leader_gap_cap;
     struct evidence_loss *disk_losses; /* as they were noted */
     uint32_t disk_loss_count, disk_loss_cap;
+    struct evidence_peak *peaks;
+    uint32_t peak_count, peak_cap;
+    bool has_peaks; /* false: an older release saved the run */
     /* Of exec: those that workload.tables does not leave out. Items of scans name them by index. */
     struct evidence_table *tables;
     uint32_t table_count, table_cap;

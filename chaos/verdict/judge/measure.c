@@ -318,11 +318,9 @@ struct range measure_expect(const struct outcome *outcome, const struct scenario
     enum scenario_metric metric = expect->metric;
     if (scenario_never_measured(outcome->scenario, metric) != NULL)
         return range_unknown(RANGE_NOT_OF_WORKLOAD);
-    if (expect->table != NULL && metric != METRIC_ROUTED && metric != METRIC_FAILED_OVER)
+    if (expect->table != NULL && scenario_metric_info(metric)->unit != METRIC_UNIT_BOOL)
         return gaps_widen_table(&outcome->gaps, expect->table, metric,
-                                scenario_metric_is_stranded(metric)
-                                    ? measure_of_stranded(outcome, expect)
-                                    : measure_of_table(outcome, expect->table, metric));
+                                measure_of_table(outcome, expect->table, metric));
     if (metric == METRIC_FAILOVER && outcome_has_service(outcome))
         metric = METRIC_USER_OUTAGE; /* both come from the switch's log, and share its gaps */
     return gaps_widen(&outcome->gaps, metric, measure_without_gaps(outcome, expect));

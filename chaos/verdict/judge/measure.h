@@ -91,6 +91,12 @@ struct range measure_of_table(const struct outcome *outcome, const char *name,
 /* measure_stranded.c: adds the delayed writes to outcome->tables. */
 void measure_delayed(struct outcome *outcome);
 
+/* measure_risk.c */
+/* Measures `at_risk_count` or `at_risk_seconds` as the Regions saw it, whatever was lost later. */
+struct range measure_peak(const struct outcome *outcome, const struct scenario_expect *expect);
+/* Which of these two is the worst case of this measurement; SCENARIO_METRIC_COUNT: neither. */
+enum scenario_metric measure_risk_of_loss(enum scenario_metric metric);
+
 /* measure_service.c */
 /* Fills outcome->rto and outcome->failover. */
 void measure_service(struct outcome *outcome);

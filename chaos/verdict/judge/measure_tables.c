@@ -88,6 +88,12 @@ struct range measure_of_table(const struct outcome *outcome, const char *name,
                        overwritten = measure_count_range(table->overwritten, metric, why);
     if (metric == METRIC_FAILOVER)
         return failover_of(&table->waits);
+    const struct scenario_expect own = {(uint8_t)metric, .region = SCENARIO_REGION_ALL,
+                                        .table = name};
+    if (metric == METRIC_AT_RISK_COUNT || metric == METRIC_AT_RISK_TIME)
+        return measure_of_at_risk(outcome, &own);
+    if (scenario_metric_is_stranded(metric))
+        return measure_of_stranded(outcome, &own);
     if (!table->written)
         return range_unknown(RANGE_TABLE_UNWRITTEN);
     if (measure_figure(outcome, CHECKER_RPO, COUNT_RPO_COUNT) == UINT64_MAX ||

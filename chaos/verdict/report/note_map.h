@@ -167,6 +167,12 @@ NOTE(ACCOUNTING, FIGURE, "Writes", "{writes} write[|s]:< {kept} kept,>< {not_yet
      "overwritten< already{-pending}>,>< {pending} to be overwritten,>< {not_acknowledged} not "
      "acknowledged,>< {unknown} unknown>.")
 NOTE(ACCOUNTING_PARTIAL, FIGURE, "Writes", "There may be more writes, which the journal lacks.")
+NOTE(AT_RISK, FIGURE, "At risk", "Before any outage, the peak was {count} unconfirmed write[|s], "
+     "and the oldest waited {age}.")
+NOTE(RPO_BELOW_PEAK, CAVEAT, "At risk", "A Region's loss at the worst moment could have raised "
+     "{measurement}< of table {table}> to {peak}, which breaks its threshold.",
+     "To test the worst moment, set a threshold with `--at-risk`, `at_risk_count` or "
+     "`at_risk_seconds`.")
 #define ITEMS "{table}< ({count} writes{-repeats})>: {keys,}{-exact_keys}< and {more} more>"
 NOTE(LOST_ITEMS, FIGURE, "Lost", ITEMS)
 NOTE(ITEMS_NOW, FIGURE, "Lost", "{-count}Of these items,< {gone} [is|are] gone,>< {older} "
@@ -276,6 +282,11 @@ DOUBT(ITEM_WAITED_EARLIER, "An item may have waited in a read or a health check 
       "Limit `failover` instead, which counts such waits.")
 DOUBT(REGION_NOT_ASKED, "Nobody asked the Region often enough to see when it recovered.",
       "End its faults and keep sending it requests, or limit `failover` instead.")
+DOUBT(RISK_UNWRITTEN, "The peak of the writes at risk needs a write to a global table before the "
+      "first fault that stops a Region or a link.", "Let the program write before that fault.")
+DOUBT(RISK_UNSAVED, "This run did not record the writes at risk.", "Run it again.")
+DOUBT(RISK_INEXACT, "The record of the writes at risk is too coarse for this span or these tables.",
+      "Judge one table or all, from the last reset on.")
 DOUBT(LAG_UNSEEN, "A Region was down while it may have had writes to send.",
       "Name another Region in the limit, or limit `rpo_seconds` instead.")
 DOUBT(NO_REQUEST,

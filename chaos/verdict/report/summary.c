@@ -116,6 +116,7 @@ void report_summarize(struct outcome *outcome)
     summary_requests(&summary);
     summary.topic = "accounting";
     summary_accounting(&summary);
+    summary_risk(&summary);
     summary.topic = "missing";
     summary_missing(&summary);
     summary.topic = "service";

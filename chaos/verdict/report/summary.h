@@ -39,6 +39,7 @@ void summary_leader_gaps(struct summary *summary);
 void summary_requests(struct summary *summary);
 void summary_users(struct summary *summary);
 void summary_accounting(struct summary *summary);
+void summary_risk(struct summary *summary);
 void summary_missing(struct summary *summary);
 void summary_homes(struct summary *summary);
 /* It comes last, because it looks for caveats among the notes. */

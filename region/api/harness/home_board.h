@@ -15,6 +15,7 @@
 #include <stdatomic.h>
 
 #include "region/api/harness/peer_board.h"
+#include "region/api/harness/risk_ring.h"
 #include "region/state/home_view.h"
 
 /* Holds the number of the descriptor that a Region maps. */
@@ -41,6 +42,7 @@ struct home_board {
     /* By Region id: the items written at its own port, over all its processes. A Region counts
      * before it responds, so the harness knows of these writes even after a SIGKILL. */
     _Atomic uint64_t direct_writes[REGION_ID_MAX + 1];
+    struct risk_ring risks[RISK_RINGS]; /* by place in `peers`; a larger cluster is not judged */
 };
 
 void home_board_post(struct home_board *board, const struct home_outage *outages, uint32_t count);

@@ -492,6 +492,9 @@ static void tell_strong(struct evidence *evidence)
 
 static void tell_eventual(struct evidence *evidence)
 {
+    evidence->has_peaks = true;
+    *arena_add(&evidence->arena, evidence->peaks, evidence->peak_count, evidence->peak_cap) =
+        (struct evidence_peak){UINT64_MAX, 40, 40, 2500000000, 2500000000, .written = true};
     add_phase(evidence, "baseline", 0, 3 * SECOND);
     add_phase(evidence, "split", 3 * SECOND, 8 * SECOND);
     add_phase(evidence, "loss", 8 * SECOND, 12 * SECOND);

@@ -139,7 +139,8 @@ class Times(Reports):
         self.usa.put("orders", pk="a")
         report = self.report()
         self.assertEqual(notes.codes(report),
-                         ["failover_none", "lost", "overwritten", "no_fault", "slowest_write", "accounting", "passed"])
+                         ["failover_none", "lost", "overwritten", "no_fault", "slowest_write", "accounting", "at_risk",
+                          "passed"])
         self.assertEqual(notes.one(report, "slowest_write")["duration"], report["figures"]["failover"])
 
     def test_a_late_return_is_no_wait_of_a_client(self):
@@ -154,7 +155,7 @@ class Times(Reports):
             (self.europe if number < 14 else self.usa).put("orders", pk=f"c{number}")
         report = self.report()
         self.assertEqual([note["label"] for note in report["notes"] if note["part"] == "figures"],
-                         ["Failover", "Errors", "Writes"])
+                         ["Failover", "Errors", "Writes", "At risk"])
         self.assertEqual(notes.one(report, "failover")["duration"], report["figures"]["failover"])
 
     def test_idle_time_is_a_range_with_its_reason(self):

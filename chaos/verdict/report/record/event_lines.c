@@ -56,6 +56,7 @@ static const struct line_field run_fields[] = {
     {LINE_OF(evidence, cut_off), .type = LINE_BOOL},
     {LINE_OF(evidence, of_options), .type = LINE_BOOL},
     {LINE_OF(evidence, marks_stale), .type = LINE_BOOL},
+    {LINE_OF(evidence, has_peaks), .type = LINE_BOOL},
     {LINE_OF(evidence, triggers.counted), .type = LINE_BOOL},
     {LINE_OF(evidence, triggers.partial), .type = LINE_BOOL},
     {LINE_OF(evidence, triggers.left_out), .type = LINE_BOOL},
@@ -112,6 +113,17 @@ static const struct line_field leader_gap_fields[] = {
     {LINE_OF(evidence_leader_gap, from_ns), .type = LINE_MOMENT, .required = true},
     {LINE_OF(evidence_leader_gap, to_ns), .type = LINE_MOMENT, .required = true},
     {LINE_OF(evidence_leader_gap, open), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field peak_fields[] = {
+    {LINE_OF(evidence_peak, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(evidence_peak, table), .type = LINE_U64},
+    {LINE_OF(evidence_peak, count), .type = LINE_U64},
+    {LINE_OF(evidence_peak, count_most), .type = LINE_U64, .none = UINT64_MAX},
+    {LINE_OF(evidence_peak, age_ns), .type = LINE_U64},
+    {LINE_OF(evidence_peak, age_most_ns), .type = LINE_U64, .none = UINT64_MAX},
+    {LINE_OF(evidence_peak, written), .type = LINE_BOOL},
     {0},
 };
 
@@ -246,6 +258,7 @@ union row {
     struct evidence_event event;
     struct evidence_loss loss;
     struct evidence_leader_gap leader_gap;
+    struct evidence_peak peak;
     struct evidence_table table;
     struct evidence_sample sample;
     struct ledgers_row ledger;
@@ -319,6 +332,21 @@ static const char *add_leader_gap(struct saved_reader *reader, const union row *
         return too_many;
     evidence_add_leader_gap(reader->evidence, row->leader_gap);
     return row->leader_gap.from_ns > row->leader_gap.to_ns ? "to_ns: is before from_ns" : NULL;
+}
+
+static const char *add_peak(struct saved_reader *reader, const union row *row)
+{
+    struct evidence *evidence = reader->evidence;
+    if (evidence->peak_count == EVIDENCE_PEAKS_MAX)
+        return too_many;
+    if (evidence->peak_count > 0 &&
+        evidence->peaks[evidence->peak_count - 1].table > row->peak.table)
+        return "table: is below that of the peak above";
+    if (row->peak.count > row->peak.count_most || row->peak.age_ns > row->peak.age_most_ns)
+        return "a peak that is above its upper bound";
+    *arena_add(&evidence->arena, evidence->peaks, evidence->peak_count, evidence->peak_cap) =
+        row->peak;
+    return NULL;
 }
 
 static const char *add_table(struct saved_reader *reader, const union row *row)
@@ -452,6 +480,7 @@ enum kind {
     EVENT,
     LOSS,
     LEADER_GAP,
+    PEAK,
     TABLE,
     SAMPLE,
     LEDGER,
@@ -477,6 +506,7 @@ static const struct {
     [EVENT] = {"event", event_fields, add_event},
     [LOSS] = {"loss", loss_fields, add_loss},
     [LEADER_GAP] = {"leader_gap", leader_gap_fields, add_leader_gap},
+    [PEAK] = {"at_risk", peak_fields, add_peak},
     [TABLE] = {"table", table_fields, add_table},
     [SAMPLE] = {"sample", time_fields, add_sample},
     [LEDGER] = {"ledger", row_fields, add_ledger},
@@ -536,6 +566,7 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
     WRITE_ROWS(sink, EVENT, evidence->events, evidence->event_count);
     WRITE_ROWS(sink, LOSS, evidence->disk_losses, evidence->disk_loss_count);
     WRITE_ROWS(sink, LEADER_GAP, evidence->leader_gaps, evidence->leader_gap_count);
+    WRITE_ROWS(sink, PEAK, evidence->peaks, evidence->peak_count);
     WRITE_ROWS(sink, TABLE, evidence->tables, evidence->table_count);
     WRITE_ROWS(sink, SWITCH, evidence->user_log.rows, evidence->user_log.count);
     WRITE_ROWS(sink, COUNTS, &homes->counts, homes->counted);

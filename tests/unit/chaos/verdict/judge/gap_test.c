@@ -26,8 +26,9 @@ static const struct {
     [GAP_FORGOTTEN] = {.note = "history_forgotten",
                        LOSSES FINDINGS OF_REQUESTS WAITS HANDLED
                        " writes stale_reads strays lag phantoms zombies user_outage ",
-                       RATES OF_READS " converged converge takeover failback exit_code "
-                                      "user_error_rate routed failed_over "},
+                       RATES OF_READS
+                       " converged converge takeover failback exit_code "
+                       "user_error_rate routed failed_over at_risk_count at_risk_seconds "},
     [GAP_FAILURE_KEYLESS] = {.note = "write_too_large", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_BODIES_UNREAD] = {.note = "bodies_unread", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_CALLS_UNSEEN] = {.note = "calls_unseen", OF_REQUESTS, WAITS RATES},

@@ -49,6 +49,24 @@ func TestAnyFault(t *testing.T) {
 	equal(t, fault.Hits(t), 1)
 }
 
+func TestAFaultOnSeveralTables(t *testing.T) {
+	c := shared(t)
+	tables := []Param{OnTable("orders"), OnTable("carts")}
+	bothFail := func(want bool) {
+		t.Helper()
+		equal(t, add(c, usa, "orders", "a") != nil, want)
+		equal(t, add(c, usa, "carts", "a") != nil, want)
+	}
+	c.FailAPI(t, usa, tables...)
+	bothFail(true)
+	c.HealAPI(t, usa, tables...)
+	fault := c.RequestFault(t, "lost-answer", append(tables, With("every", true))...)
+	bothFail(true)
+	equal(t, fault.Hits(t), 2)
+	fault.End(t)
+	bothFail(false)
+}
+
 func TestRefusals(t *testing.T) {
 	c := shared(t)
 	fails(t, `^cluster_test.go:\d+: .*link.chew.*status 400`, func(t testing.TB) { c.Fault(t, "link.chew") })
@@ -80,6 +98,10 @@ func TestReportOfALoss(t *testing.T) {
 	matches(t, report, "orders")
 	equal(t, fmt.Sprint(c.Lost(t)), "[{orders map[id:map[S:a]] us-east-1 put lost_with_disk false }]")
 	equal(t, len(c.Lost(t, OnTable("carts"))), 0)
+	equal(t, len(c.Lost(t, OnTable("orders"), OnTable("orders"), OnTable("carts"))), 1)
+	equal(t, report.Table("carts").AtRiskCount(), 1)
+	equal(t, report.Table("carts").AtRiskAge() > 0, true)
+	matches(t, c.Report(t, With("max_at_risk_count", 0), With("max_at_risk_count", 9)), "(?s)--at-risk 0.*--at-risk 9")
 }
 
 func TestWhatIsUnknownFails(t *testing.T) {
@@ -100,6 +122,7 @@ func TestHomes(t *testing.T) {
 	c.SetHomes(t, "carts", []string{europe})
 	must(t, add(c, usa, "carts", "a"))
 	c.AssertRouted(t, OnTable("orders"))
+	fails(t, "false", func(t testing.TB) { c.AssertRouted(t, OnTable("carts"), OnTable("orders")) })
 	fails(t, "routed is false", func(t testing.TB) { c.AssertRouted(t) })
 
 	c.Reset(t)

@@ -11,7 +11,7 @@ import (
 // A Fault comes from [Cluster.Fault] or [Cluster.RequestFault].
 type Fault struct {
 	cluster *Cluster
-	id      string
+	ids     []string // one for each table
 }
 
 // Fault begins any fault, by the verb and the keys that it has in a scenario.
@@ -19,9 +19,13 @@ type Fault struct {
 //	tm.Fault(t, "client.block", tidemarktest.With("region", "us-east-1"), tidemarktest.With("for", 5*time.Second))
 func (c *Cluster) Fault(t testing.TB, verb string, keys ...Param) *Fault {
 	t.Helper()
-	var begun struct{ ID string }
-	c.Request(t, http.MethodPost, route("faults"), members(keys, With("do", verb)), &begun)
-	return &Fault{c, begun.ID}
+	fault := &Fault{cluster: c}
+	for _, one := range perTable(keys) {
+		var begun struct{ ID string }
+		c.Request(t, http.MethodPost, route("faults"), members(one, With("do", verb)), &begun)
+		fault.ids = append(fault.ids, begun.ID)
+	}
+	return fault
 }
 
 // RequestFault injects a fault such as "lost-answer" into the next matching call.
@@ -34,7 +38,9 @@ func (c *Cluster) RequestFault(t testing.TB, kind string, keys ...Param) *Fault 
 // End ends the fault. It may be over already.
 func (f *Fault) End(t testing.TB) {
 	t.Helper()
-	f.cluster.Request(t, http.MethodDelete, route("faults", f.id), nil, nil)
+	for _, id := range f.ids {
+		f.cluster.Request(t, http.MethodDelete, route("faults", id), nil, nil)
+	}
 }
 
 // Hits returns the number of calls that a request fault has hit. It fails the test once the fault has ended.
@@ -47,13 +53,19 @@ func (f *Fault) Hits(t testing.TB) int {
 		}
 	}
 	f.cluster.Request(t, http.MethodGet, route("faults"), nil, &active)
+	hits := map[string]*int{}
 	for _, fault := range active.Faults {
-		if fault.ID == f.id && fault.Hits != nil {
-			return *fault.Hits
-		}
+		hits[fault.ID] = fault.Hits
 	}
-	t.Fatalf("tidemark: the hits of %s are unknown: it has ended, or is no request fault", f.id)
-	return 0
+	sum := 0
+	for _, id := range f.ids {
+		if hits[id] == nil {
+			t.Fatalf("tidemark: the hits of %s are unknown: it has ended, or is no request fault", id)
+			return 0
+		}
+		sum += *hits[id]
+	}
+	return sum
 }
 
 // Cut stops what one Region sends to another. It takes [BothWays].

@@ -23,7 +23,9 @@ var (
 func (c *Cluster) WaitConverged(t testing.TB, params ...Param) {
 	t.Helper()
 	wait := waitOf(params, "timeout_ms")
-	must(t, c.send(http.MethodGet, route("converged")+query(params, asserted, With("timeout_ms", wait)), nil, nil, wait))
+	for _, one := range perTable(params) {
+		must(t, c.send(http.MethodGet, route("converged")+query(one, asserted, With("timeout_ms", wait)), nil, nil, wait))
+	}
 }
 
 // A MissingWrite is an acknowledged write that is lost or overwritten.
@@ -41,9 +43,13 @@ type MissingWrite struct {
 // It takes [OnTable] and "since_ms".
 func (c *Cluster) Lost(t testing.TB, params ...Param) []MissingWrite {
 	t.Helper()
-	var response struct{ Lost []MissingWrite }
-	c.Request(t, http.MethodGet, route("lost")+query(params, asserted), nil, &response)
-	return response.Lost
+	lost := []MissingWrite{}
+	for _, one := range perTable(params) {
+		var response struct{ Lost []MissingWrite }
+		c.Request(t, http.MethodGet, route("lost")+query(one, asserted), nil, &response)
+		lost = append(lost, response.Lost...)
+	}
+	return lost
 }
 
 // A Report has the measurements since the last reset. Its own [Figures] cover all tables and Regions.
@@ -124,10 +130,25 @@ func (f Figures) Missing() int {
 	return int(f.Figure("missing"))
 }
 
+// AtRiskCount returns the peak of the acknowledged writes that no other Region had confirmed, before any outage.
+func (f Figures) AtRiskCount() int {
+	f.t.Helper()
+	return int(f.Figure("at_risk_count"))
+}
+
+// AtRiskAge returns the greatest age of a write that no other Region had confirmed, before any outage.
+func (f Figures) AtRiskAge() time.Duration {
+	f.t.Helper()
+	return durationOf(f.Figure("at_risk_seconds"))
+}
+
 // Failover returns the longest wait for a successful write, or [Never]. Of a range, it returns the upper bound.
 func (f Figures) Failover() time.Duration {
 	f.t.Helper()
-	seconds := f.Figure("failover_at_most")
+	return durationOf(f.Figure("failover_at_most"))
+}
+
+func durationOf(seconds float64) time.Duration {
 	if math.IsInf(seconds, 1) {
 		return Never
 	}

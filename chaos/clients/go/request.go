@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,7 +20,8 @@ import (
 // direct uses no proxy, and leaves no idle connection for a leak detector to find.
 var direct = &http.Transport{DisableKeepAlives: true}
 
-// A Param is an optional member of a request to the control API. Of two with the same name, the later counts.
+// A Param is an optional member of a request to the control API. Of two with the same name, the later counts,
+// except that each [OnTable] and each threshold, such as "max_rpo_count", applies.
 type Param struct {
 	name  string
 	value any
@@ -38,7 +40,7 @@ func With(name string, value any) Param {
 	return Param{name, value}
 }
 
-// OnTable limits a fault, a wait or an assertion to one table.
+// OnTable limits a fault, a wait or an assertion to one table. Repeat it for several tables.
 func OnTable(name string) Param { return With("table", name) }
 
 // OnOperations limits a fault to operations such as "PutItem".
@@ -58,11 +60,13 @@ func (c *Cluster) Request(t testing.TB, method, path string, body, result any) {
 
 func (c *Cluster) post(t testing.TB, path string, params ...Param) {
 	t.Helper()
-	var body any
-	if len(params) > 0 {
-		body = members(params)
+	for _, one := range perTable(params) {
+		var body any
+		if len(one) > 0 {
+			body = members(one)
+		}
+		c.Request(t, http.MethodPost, path, body, nil)
 	}
-	c.Request(t, http.MethodPost, path, body, nil)
 }
 
 // send makes one request. wait is how long the route itself may wait.
@@ -143,13 +147,33 @@ func members(params []Param, defaults ...Param) map[string]any {
 	return merged
 }
 
+// perTable returns the params of one request for each distinct [OnTable], for routes that take a single table.
+func perTable(params []Param) [][]Param {
+	var requests [][]Param
+	others := slices.DeleteFunc(slices.Clone(params), func(p Param) bool { return p.name == "table" })
+	seen := map[string]bool{}
+	for _, p := range params {
+		if name := fmt.Sprint(p.value); p.name == "table" && !seen[name] {
+			seen[name] = true
+			requests = append(requests, append([]Param{p}, others...))
+		}
+	}
+	if requests == nil {
+		return [][]Param{params}
+	}
+	return requests
+}
+
 func query(params []Param, defaults ...Param) string {
 	values := url.Values{}
-	for name, value := range members(params, defaults...) {
-		if list, ok := value.([]string); ok {
-			value = strings.Join(list, ",")
+	for _, p := range append(defaults, params...) {
+		if list, ok := p.value.([]string); ok {
+			p.value = strings.Join(list, ",")
 		}
-		values.Set(name, fmt.Sprint(value))
+		if p.name != "table" && !strings.HasPrefix(p.name, "max_") {
+			values.Del(p.name)
+		}
+		values.Add(p.name, fmt.Sprint(p.value))
 	}
 	return "?" + strings.ReplaceAll(values.Encode(), "+", "%20")
 }

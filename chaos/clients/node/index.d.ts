@@ -173,7 +173,7 @@ export interface Cluster extends AsyncDisposable {
   /** The writes outside their home Region. Rejects if no write had a home, and warns of what may hide a stray. */
   strays(options?: ListOptions): Promise<Stray[]>;
   /** Rejects, with causes and advice, unless the writes so far show that routing follows the home rules. */
-  assertRouted(options?: { table?: string }): Promise<void>;
+  assertRouted(options?: { table?: string | string[] }): Promise<void>;
 
   /** Waits until every replica has the writes made so far. The default timeout is 30,000 ms. */
   waitConverged(options?: { table?: string; regions?: readonly string[]; timeoutMs?: number }): Promise<void>;
@@ -318,6 +318,10 @@ export interface Report {
   readonly rpoCount: number;
   /** The time from the oldest of these writes to the loss. */
   readonly rpoSeconds: number;
+  /** The peak of the acknowledged writes that no other Region had confirmed, before any outage. */
+  readonly atRiskCount: number;
+  /** The greatest age of such a write. */
+  readonly atRiskSeconds: number;
   /** The failover time: the longest wait for a successful write, in any Region. Of a range, its upper bound. */
   readonly failoverSeconds: number;
   /** The writes outside their item's home Region while it served. */
@@ -339,7 +343,8 @@ export interface Report {
   toString(): string;
 }
 
-export interface TableReport extends Pick<Report, 'missing' | 'rpoCount' | 'rpoSeconds' | 'failoverSeconds'> {
+export interface TableReport
+  extends Pick<Report, 'missing' | 'rpoCount' | 'rpoSeconds' | 'atRiskCount' | 'atRiskSeconds' | 'failoverSeconds'> {
   /** Any member of `row.figures`, such as `lost_updates`. Throws if it is unknown. */
   figure(name: string): number;
   readonly row: TableRow;

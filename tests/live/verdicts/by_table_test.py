@@ -114,10 +114,12 @@ class Rehearsal(unittest.TestCase):
     def test_the_helpers(self):
         answer = json.dumps(self.report(PASS))
         python = ("import json, sys, tidemark; r = tidemark.Report(json.load(sys.stdin)); t = r.table(sys.argv[1]);"
-                  "print(json.dumps([t.rpo_count, t.missing, t.rpo_seconds, t.failover_seconds]))")
+                  "print(json.dumps([t.rpo_count, t.missing, t.rpo_seconds, t.failover_seconds,"
+                  "t.at_risk_count, t.at_risk_seconds]))")
         node = (f"const r = new (require('{ROOT}/chaos/clients/node/lib/report.js').Report)("
                 "JSON.parse(fs.readFileSync(0))), t = r.table(process.argv[1]);"
-                "console.log(JSON.stringify([t.rpoCount, t.missing, t.rpoSeconds, t.failoverSeconds]))")
+                "console.log(JSON.stringify([t.rpoCount, t.missing, t.rpoSeconds, t.failoverSeconds,"
+                "t.atRiskCount, t.atRiskSeconds]))")
         for command in [sys.executable, "-Bc", python], ["node", "-e", node]:
             done = {table: subprocess.run([*command, table], input=answer, text=True, capture_output=True, check=False,
                                           cwd=f"{ROOT}/chaos/clients/python")
@@ -125,7 +127,8 @@ class Rehearsal(unittest.TestCase):
             for table in "orders", "payments":
                 figures = rows_of(json.loads(answer))[table]["figures"]
                 self.assertEqual(json.loads(done[table].stdout or "0"), [
-                    figures[key] for key in ("rpo_count", "missing", "rpo_seconds", "failover")], done[table].stderr)
+                    figures[key] for key in ("rpo_count", "missing", "rpo_seconds", "failover", "at_risk_count",
+                                             "at_risk_seconds")], done[table].stderr)
             self.assertRegex(done["carts"].stderr, "failover of table carts is unknown: .* Its row is: carts; ")
             self.assertIn("no write to table typo", done["typo"].stderr)
 

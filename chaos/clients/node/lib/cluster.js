@@ -299,10 +299,10 @@ class Cluster {
 
   /**
    * Returns the sentences that an error gets if a reset has dropped rules, and else ''.
-   * @param {string | undefined} only a table
+   * @param {string | string[] | undefined} only these tables
    */
   async #droppedHomes(only) {
-    const before = [...this.#resetSinceHomes].filter(([name, reset]) => reset && name === (only ?? name));
+    const before = [...this.#resetSinceHomes].filter(([name, reset]) => reset && [only ?? name].flat().includes(name));
     if (before.length === 0) return '';
     /** @type {{tables: {table: string}[]}} */
     const { tables } = await this.request('GET', route(['homes']));
@@ -343,7 +343,9 @@ class Cluster {
   /** @type {api.Cluster['assertRouted']} */
   async assertRouted({ table, ...rest } = {}) {
     refuseUnknown(rest);
-    const path = route(['live-report'], { format: 'json', routed: 'true', table });
+    const tables = table === undefined ? [] : [table].flat();
+    const path = route(['live-report'], { format: 'json', routed: 'true' }) +
+      tables.map((name) => `&table=${encodeURIComponent(name)}`).join('');
     await this.#assert('GET', path, { advice: () => this.#droppedHomes(table) });
   }
 

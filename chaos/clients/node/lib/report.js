@@ -28,6 +28,14 @@ class Figures {
     return this.figure('rpo_seconds');
   }
 
+  get atRiskCount() {
+    return this.figure('at_risk_count');
+  }
+
+  get atRiskSeconds() {
+    return this.figure('at_risk_seconds');
+  }
+
   get failoverSeconds() {
     return this.figure('failover_at_most');
   }

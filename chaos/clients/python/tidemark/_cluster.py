@@ -345,10 +345,12 @@ class Cluster:
             strays += answer["strays"]
         return strays
 
-    def assert_routed(self, *, table: str | None = None) -> None:
+    def assert_routed(self, *, table: str | Iterable[str] | None = None) -> None:
         """Raises, with causes and advice, unless the writes so far show that routing follows the home rules."""
-        self._assert("GET", _route("live-report", format="json", routed="true", table=table),
-                     advice=lambda: self._dropped_homes(table))
+        tables = [] if table is None else list_of(table)
+        named = "".join(f"&table={quote(name, safe='')}" for name in tables)
+        self._assert("GET", _route("live-report", format="json", routed="true") + named,
+                     advice=lambda: "".join(map(self._dropped_homes, tables)) if tables else self._dropped_homes(None))
 
     # ---- What happened
 

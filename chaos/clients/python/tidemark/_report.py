@@ -41,6 +41,16 @@ class _Figures(abc.ABC):
         return self.figure("rpo_seconds")
 
     @property
+    def at_risk_count(self) -> int:
+        """The peak of the acknowledged writes that no other Region had confirmed, before any outage."""
+        return int(self.figure("at_risk_count"))
+
+    @property
+    def at_risk_seconds(self) -> float:
+        """The greatest age of such a write."""
+        return self.figure("at_risk_seconds")
+
+    @property
     def failover_seconds(self) -> float:
         """The failover time: the longest wait for a successful write, in any Region. Of a range, its upper bound."""
         return self.figure("failover_at_most")

@@ -197,6 +197,8 @@ describe('what happened', () => {
     await cluster.assertRouted();
     await cluster.assertRouted({ table: 'orders' });
     await fails(cluster.assertRouted({ table: 'typo' }), /no table of this name/);
+    await cluster.assertRouted({ table: ['orders', 'orders'] });
+    await fails(cluster.assertRouted({ table: ['typo', 'orders'] }), /no table of this name/);
     await fails(cluster.assertRouted({ table: '' }), /table: expected/);
     await fails(cluster.assertRouted({ tables: 'orders' }), /no option 'tables'/);
     await cluster.reset();

@@ -236,6 +236,8 @@ def test_only_routing_decides_assert_routed(tidemark, usa):
     tidemark.assert_routed()
     tidemark.assert_routed(table="orders")
     fails("no table of this name", tidemark.assert_routed, table="typo")
+    tidemark.assert_routed(table=["orders"])
+    fails("no table of this name", tidemark.assert_routed, table=["typo", "orders"])
     fails("table: expected", tidemark.assert_routed, table="")
     tidemark.reset()
     assert "dropped the rules of orders" in explains("no_home_rules", tidemark.assert_routed)

@@ -153,6 +153,9 @@ class MethodsTest {
     tidemark.assertRouted();
     tidemark.assertRouted("orders");
     fails(Throwable.class, "others", () -> tidemark.assertRouted("others"));
+    fails(Throwable.class, "others", () -> tidemark.assertRouted("orders", "others"));
+    assertEquals(tidemark.report().figure("at_risk_count"), tidemark.report().atRiskCount());
+    assertTrue(tidemark.report().atRiskAge().toNanos() > 0);
     assertEquals(List.of(), tidemark.strays());
     int overOnePage = 1001;
     for (int i = 0; i < overOnePage; i++) {

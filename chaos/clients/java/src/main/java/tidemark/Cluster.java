@@ -200,6 +200,12 @@ public abstract class Cluster {
     request("GET", path(ROUTED + "&table=%s", table));
   }
 
+  /** Asserts the routing of each of these tables. */
+  public void assertRouted(String table, String... more) {
+    assertRouted(table);
+    List.of(more).forEach(this::assertRouted);
+  }
+
   /** Lists the writes outside their home Region, and logs what may hide one. Fails if no write had a home. */
   public List<Json> strays() {
     Json page = request("GET", "/v1/strays?assert=true");

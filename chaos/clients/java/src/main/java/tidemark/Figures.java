@@ -30,6 +30,16 @@ public class Figures {
     return figure("rpo_seconds");
   }
 
+  /** Returns the peak of the acknowledged writes that no other Region had confirmed, before any outage. */
+  public long atRiskCount() {
+    return (long) figure("at_risk_count");
+  }
+
+  /** Returns the greatest age of a write that no other Region had confirmed, before any outage. */
+  public Duration atRiskAge() {
+    return duration("at_risk_seconds");
+  }
+
   /** Returns the failover time, or the upper bound of its range. */
   public double failoverSeconds() {
     return figure("failover_at_most");

@@ -38,6 +38,7 @@ struct glob {
 struct attribute_rules {
     struct bytes name;
     uint32_t root;
+    uint32_t first_rule;
     struct glob *globs, **globs_end; /* in the order of the rules */
 };
 
@@ -209,7 +210,7 @@ static void add_glob(struct home_rules *rules, struct attribute_rules *attribute
 {
     struct buf piece cleanup(buf_deinit) = {0};
     struct glob *glob = arena_new(&rules->arena, struct glob);
-    glob->fit = (struct home_fit){home, rules->count};
+    glob->fit = (struct home_fit){home, .rule = rules->count};
     glob->pieces =
         arena_array(&rules->arena, struct bytes, count_stars(rule, rule->symbol_count) + 1);
     for (size_t i = 0; i <= rule->symbol_count; i++) {
@@ -238,6 +239,7 @@ static struct attribute_rules *get_attribute(struct home_rules *rules, struct by
     struct attribute_rules *added = &rules->attributes[rules->attribute_count++];
     added->name = bytes_copy(&rules->arena, name);
     added->root = add_node(rules, 0, 0);
+    added->first_rule = rules->count;
     added->globs_end = &added->globs;
     return added;
 }
@@ -282,7 +284,7 @@ const char *home_rules_add(struct home_rules *rules, struct bytes text)
     if (problem)
         return problem;
     if (region) {
-        rules->fallback = (struct home_fit){region, rules->count};
+        rules->fallback = (struct home_fit){region, .rule = rules->count};
         rules->named |= home_region_bit(region);
     }
     rules->count++;
@@ -307,7 +309,7 @@ static uint16_t take_region(uint64_t regions, struct bytes *text)
 static void keep_earlier(const struct trie_node *node, uint16_t named, struct home_fit *best)
 {
     if (node->rule < best->rule)
-        *best = (struct home_fit){named ? named : node->home, node->rule};
+        *best = (struct home_fit){named ? named : node->home, .rule = node->rule};
 }
 
 /* `named`: what {region} stood for on the way to this node. A pattern has at most one {region}, so
@@ -381,12 +383,17 @@ struct home_fit home_rules_find(const struct home_rules *rules, home_attribute *
                                 void *item)
 {
     struct home_fit best = rules->fallback;
+    uint32_t first_skipped = NO_RULE;
     for (uint32_t i = 0; i < rules->attribute_count; i++) {
         struct bytes text;
-        if (!attribute(item, rules->attributes[i].name, &text))
+        if (!attribute(item, rules->attributes[i].name, &text)) {
+            if (first_skipped == NO_RULE)
+                first_skipped = rules->attributes[i].first_rule;
             continue;
+        }
         walk_trie(rules, rules->attributes[i].root, text, REGION_ID_NONE, &best);
         try_globs(rules->attributes[i].globs, text, &best);
     }
+    best.lacks_attribute = first_skipped < best.rule;
     return best;
 }

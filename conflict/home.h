@@ -70,8 +70,9 @@ void home_escape(struct bytes text, struct buf *to);
 typedef bool home_attribute(void *item, struct bytes name, struct bytes *ret);
 
 struct home_fit {
-    uint16_t home; /* REGION_ID_NONE: no rule fits */
-    uint32_t rule; /* its index */
+    uint16_t home;        /* REGION_ID_NONE: no rule fits */
+    uint32_t rule;        /* its index */
+    bool lacks_attribute; /* an earlier rule is about an attribute that the item lacks */
 };
 /* If {region} fits in several places of a value, the leftmost counts. */
 struct home_fit home_rules_find(const struct home_rules *rules, home_attribute *attribute,

@@ -27,11 +27,14 @@ static struct bytes deciding_item(const struct op *op, const struct judged_write
     return written ? write->key->written : write->key->attributes;
 }
 
-/* False: no rules apply. */
+/* False: no rules apply, or the write has changed nothing and its item's home cannot be known. A
+ * repeated delete is such a write, if the deciding attribute went with the item. */
 static bool find_home(const struct region *region, const struct op *op, struct judged_write *write)
 {
+    bool has_item = write->stored.len > 0 || write->outcome == STRAY_WRITTEN;
     return !op->loads &&
-           home_find(region, write->key->table, deciding_item(op, write), &write->found);
+           home_find(region, write->key->table, deciding_item(op, write), &write->found) &&
+           (has_item || write->outcome == STRAY_REFUSED || !write->found.fit.lacks_attribute);
 }
 
 /* ---- A write's class ---- */
@@ -117,7 +120,8 @@ struct home_place home_place_of(const struct region *region, const struct table 
         return (struct home_place){.class = HOME_NO_RULE};
     const struct home_policy *policy = found.table->policy;
     return (struct home_place){policy, found.home, classify(region, &found, &number),
-                               found.moving && policy->mode != HOME_OBSERVE};
+                               found.moving && policy->mode != HOME_OBSERVE,
+                               found.fit.lacks_attribute};
 }
 
 static void write_stray(struct region *region, struct batch *batch, struct op *op,

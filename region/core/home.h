@@ -16,7 +16,8 @@ struct home_place {
     const struct home_policy *policy; /* NULL: the table is not judged */
     uint16_t home;                    /* after all moves; REGION_ID_NONE: it has no active one */
     enum home_class class;
-    bool fenced; /* the item's home is being moved; never in mode observe */
+    bool fenced;          /* the item's home is being moved; never in mode observe */
+    bool lacks_attribute; /* as in struct home_fit */
 };
 
 /* What a write would be called here and now. `item` is the one that decides: the stored item, else

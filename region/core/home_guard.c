@@ -50,6 +50,12 @@ static struct bytes make_new_item(const struct op *op, uint32_t index)
     return bytes_copy(op->arena, buf_view(&item));
 }
 
+static bool is_delete(const struct op *op, uint32_t index)
+{
+    enum op_kind kind = op->transaction ? op->transaction->actions[index].op.kind : op->kind;
+    return kind == OP_DELETE_ITEM || (kind == OP_BATCH_WRITE_ITEM && !op->keys[index].put);
+}
+
 static void place_key(struct guard *guard, uint32_t index)
 {
     struct op *op = guard->request->op;
@@ -61,6 +67,9 @@ static void place_key(struct guard *guard, uint32_t index)
     if (item.len == 0)
         item = op->routes[index].new_item = make_new_item(op, index);
     *place = home_place_of(guard->region, key->table, item);
+    if (place->lacks_attribute && place->policy->mode == HOME_REJECT &&
+        guard->stored[index].len == 0 && is_delete(op, index))
+        return; /* it changes nothing, and this Region may have been the item's home */
     guard->homes |= place->home != REGION_ID_NONE ? home_region_bit(place->home) : 0;
     if (place->class == HOME_STRAY && is_guarded(op, place->policy))
         guard->strays[guard->stray_count++] = (uint8_t)index;

@@ -85,7 +85,8 @@ static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
     if (token != TOKEN)
         return;
     client->op = NULL;
-    if (op->result.error == API_INTERNAL || op->keys[0].effect == OP_EFFECT_NONE)
+    if (op->result.error == API_INTERNAL || op->keys[0].effect == OP_EFFECT_NONE ||
+        (!client->judged && !home_oracle_counts(&phase->oracle, op)))
         return;
     if (!client->judged || (!client->stored && !phase->run->cluster.nodes[node].disk_full))
         eventual_violate(phase->run, "a write was answered before it was counted");

@@ -101,6 +101,22 @@ static const struct oracle_place *home_oracle_place(const struct home_oracle *or
     return &oracle->places[key][home ? home : oracle->fallback];
 }
 
+/* Whether only an owner could name the home, and the request neither finds nor makes an item. */
+static bool has_unknown_home(const struct home_oracle *oracle, const struct op_key *key)
+{
+    return oracle->by_owner && !oracle->home_of_key[key_of(key->attributes)] &&
+           (version_is_none(key->found) || key->found_deleted) && key->effect != OP_EFFECT_PUT &&
+           !owner_of(key->attributes);
+}
+
+bool home_oracle_counts(const struct home_oracle *oracle, const struct op *op)
+{
+    for (uint32_t i = 0; i < op->key_count; i++)
+        if (!has_unknown_home(oracle, &op->keys[i]))
+            return true;
+    return false;
+}
+
 static void note_write(struct home_oracle *oracle, uint32_t node, const struct op_key *key,
                        bool at_home)
 {
@@ -154,6 +170,8 @@ uint16_t home_oracle_judge(struct home_oracle *oracle, uint32_t node, const stru
     *books = oracle->durable[node];
     books->first_write = oracle->write_count;
     for (const struct op_key *key = op->keys; key < op->keys + op->key_count; key++) {
+        if (has_unknown_home(oracle, key))
+            continue;
         const struct oracle_place *place =
             home_oracle_place(oracle, key_of(key->attributes), deciding_owner(oracle, key));
         uint16_t home = place->home;

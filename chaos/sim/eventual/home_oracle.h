@@ -61,6 +61,8 @@ void home_oracle_draw_rules(struct home_oracle *oracle, struct rng *rng);
 uint16_t home_oracle_judge(struct home_oracle *oracle, uint32_t node, const struct op *op);
 /* The batch of that request is on the disk. */
 void home_oracle_commit(struct home_oracle *oracle, uint32_t node);
+/* Whether some item of this executed request must be counted. */
+bool home_oracle_counts(const struct home_oracle *oracle, const struct op *op);
 /* NULL if the node has its own counts and the strays of all nodes. */
 const char *home_oracle_difference(struct home_oracle *oracle, uint32_t node);
 

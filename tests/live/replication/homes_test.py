@@ -161,7 +161,7 @@ class Homes(ClusterTest):
         self.assertEqual([self.put(pk="b", owner=USA), self.put(pk="c", owner=JAPAN)], [None, None])
         self.assertRaises(ApiError, usa.update, self.table, {"pk": "a"}, "SET n = absent")
         told = self.told()
-        self.assertEqual(counts(told), {"home": 3, "stray": 3, "no_rule": 2})
+        self.assertEqual(counts(told), {"home": 3, "stray": 3, "no_rule": 1})
         self.assertEqual([(row["outcome"], row["changed"]) for row in told["strays"]], [
             ("written", [{"name": "owner", "old": {"S": EUROPE}, "new": {"S": USA}}]),
             ("written", [{"name": "shard", "old": None, "new": {"N": "1.5"}}]),

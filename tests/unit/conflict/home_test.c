@@ -175,7 +175,7 @@ static void random_rules_agree_with_the_twin(void **state)
             struct home_fit found = home_rules_find(rules, attribute, item), wanted = {0};
             for (uint32_t i = 0; i < count && !wanted.home; i++)
                 wanted = (struct home_fit){
-                    twin_match(twins[i].pattern, item[twins[i].attribute], AP), i};
+                    twin_match(twins[i].pattern, item[twins[i].attribute], AP), .rule = i};
             assert_int_equal(found.home, wanted.home);
             assert_true(!wanted.home || found.rule == wanted.rule);
         }

@@ -302,6 +302,15 @@ static bool mirror_data(struct file_pass *pass, int from, int to, const char *na
     return !holds_data(name) || mirror_store(pass, from, to, name);
 }
 
+bool baseline_files_copy_store(const char *from, const char *to)
+{
+    int source cleanup(file_close) = open_directory(AT_FDCWD, from);
+    if (source < 0 || mkdir(to, 0700) != 0)
+        return false;
+    int target cleanup(file_close) = open_directory(AT_FDCWD, to);
+    return target >= 0 && each_entry(&(struct file_pass){0}, source, target, mirror_store_entry);
+}
+
 /* ---- Syncing ---- */
 
 static bool sync_tree(struct file_pass *pass, int parent, int unused, const char *name)

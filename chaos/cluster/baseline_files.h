@@ -50,6 +50,8 @@ bool baseline_files_restore(struct baseline_files *files, struct buf *error);
 /* Freeing a file's blocks takes time in proportion to its size. So removed files are kept open,
  * unless space is short. This call has them closed by another thread. */
 void baseline_files_release(struct baseline_files *files, struct loop *loop);
+/* Mirrors one store into a new directory, as a take does. False: errno says why. */
+bool baseline_files_copy_store(const char *from, const char *to);
 /* Returns how many removed files may be kept open. */
 uint32_t baseline_files_open_max(void);
 /* Removes the baselines, unless the mark is there. */

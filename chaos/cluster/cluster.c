@@ -307,6 +307,7 @@ bool cluster_init(struct cluster *cluster, struct loop *loop, const struct confi
         !cluster_auth_init(&cluster->auth, buf_view(&config->users), error))
         return false;
     on_demand_post(cluster);
+    incident_log_poll(cluster);
     return homes_init(cluster, error) && forgotten_regions_init(cluster, error);
 }
 
@@ -331,7 +332,7 @@ bool cluster_stopped(const struct cluster *cluster)
 {
     cluster_each(region, cluster)
         if (region->process || region->forgetting || region->store.eraser || region->store.keeper ||
-            spare_runs(region))
+            region->copy_reader || spare_runs(region))
             return false;
     return true;
 }
@@ -384,6 +385,7 @@ void cluster_deinit(struct cluster *cluster)
     survey_free(cluster->survey);
     traffic_free(cluster->traffic);
     events_deinit(&cluster->events);
+    incidents_deinit(&cluster->incidents.list);
     proxy_set_deinit(&cluster->proxies);
     loop_thread_stop(&cluster->proxy_thread);
     cluster->loop->short_rounds = false;

@@ -19,6 +19,7 @@
 #include "chaos/cluster/events.h"
 #include "chaos/cluster/forgotten_regions.h"
 #include "chaos/cluster/homes.h"
+#include "chaos/cluster/incident_log.h"
 #include "chaos/cluster/on_demand.h"
 #include "chaos/cluster/outages.h"
 #include "chaos/cluster/proxy/proxy.h"
@@ -105,6 +106,7 @@ struct region_process {
     struct region_restarts restarts;
     struct forgetting *forgetting;     /* forget_api.c; NULL: none is under way */
     struct wipe *counting;             /* wipe.c reads its home counts; NULL: it does not */
+    struct process *copy_reader;       /* reads a copy of its store (home_poll.h); or NULL */
     struct region_status *last_status; /* of region_keep_status; NULL: none */
     uint64_t last_status_ms;
 };
@@ -163,6 +165,7 @@ struct cluster {
     struct cluster_auth auth;
     struct cluster_tls tls;
     struct event_log events;
+    struct incident_log incidents;
     struct outages outages;
     struct homes homes;
     struct forgotten_regions forgotten;

@@ -87,6 +87,7 @@ bool cluster_renew(struct cluster *cluster, struct buf *error)
     renew_links(cluster);
     traffic_clear(cluster->traffic);
     events_clear(&cluster->events);
+    incident_log_clear(cluster);
     events_add(cluster, "reset", NULL, "tidemark reset", "The cluster is reset to its baseline.");
     outages_clear(cluster);
     cluster_each(region, cluster)

@@ -180,7 +180,10 @@ void wipe_begin(struct region_process *region, const char *command, wipe_done *d
 
 void wipe_stop(struct cluster *cluster)
 {
-    cluster_each(region, cluster)
+    cluster_each(region, cluster) {
         if (region->store.eraser != NULL)
             process_signal(region->store.eraser, SIGKILL);
+        if (region->copy_reader != NULL)
+            process_signal(region->copy_reader, SIGKILL);
+    }
 }

@@ -15,7 +15,7 @@ typedef void wipe_done(void *context, const char *failure);
 void wipe_begin(struct region_process *region, const char *command, wipe_done *done, void *context);
 /* Has the Region started once its counts are read. False: no read holds a start back. */
 bool wipe_defer_start(struct region_process *region);
-/* For a stop or a reset. cluster->changed tells when each erase has ended. */
+/* For a stop or a reset. cluster->changed tells when each erase or read of a store has ended. */
 void wipe_stop(struct cluster *cluster);
 
 #endif

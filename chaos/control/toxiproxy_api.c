@@ -7,6 +7,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/routes.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -34,6 +35,17 @@ static struct proxy_set *proxies_of(struct control_request *request)
     return &request->control->cluster->proxies;
 }
 
+/* Records what the users' proxies now do to requests, because the journal cannot show that. */
+static void check_proxies(const struct control_request *request)
+{
+    struct cluster *cluster = request->control->cluster;
+    const char *url = stacks_url(cluster->stacks);
+    struct address users = {0};
+    if (url != NULL)
+        (void)address_parse(bytes_text(strrchr(url, ':')), &users);
+    incident_log_check_proxies(cluster, request->control->door_port, users.port);
+}
+
 static void note_proxy(const struct control_request *request, const struct proxy *proxy,
                        const char *change)
 {
@@ -56,6 +68,8 @@ static void note_toxic(struct control_request *request, const char *toxic, const
     if (proxy->is_link)
         commands_toxics(request->control->faults.inject, link_of(request, proxy), false,
                         control_command(request));
+    else
+        check_proxies(request);
     control_note(request, proxy->is_link ? "link" : "proxy", NULL, "Toxic %s of %s is %s.", toxic,
                  proxy->name, change);
 }
@@ -191,6 +205,7 @@ static bool create_proxy(struct control_request *request, const struct wanted *w
         return false;
     }
     note_proxy(request, proxy, "created");
+    check_proxies(request);
     request->proxy = proxy;
     return true;
 }
@@ -231,6 +246,7 @@ static bool update_proxy(struct control_request *request, struct proxy *proxy)
     bool switched = switch_proxy(request, proxy, wanted.enabled);
     if (switched && !proxy->is_link)
         note_proxy(request, proxy, wanted.enabled ? "enabled" : "disabled");
+    check_proxies(request);
     return switched;
 }
 
@@ -289,6 +305,7 @@ void toxiproxy_api_reset(struct control_request *request)
 {
     commands_reset_links(request->control->faults.inject, control_command(request));
     int failed = cluster_reset(request->control->cluster);
+    check_proxies(request);
     control_note(request, "link", NULL, "All links are up, and all toxics are removed.");
     if (failed == 0)
         control_reply(request, NULL);
@@ -339,6 +356,7 @@ void toxiproxy_api_delete(struct control_request *request)
     }
     note_proxy(request, request->proxy, "deleted");
     proxy_free(request->proxy);
+    check_proxies(request);
     control_reply(request, NULL);
 }
 

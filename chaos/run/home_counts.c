@@ -23,7 +23,7 @@ void home_counts_ask(struct run *run)
 
 bool home_counts_answered(const struct run *run)
 {
-    return !region_call_is_open(&run->homes.calls, NULL);
+    return !home_poll_is_open(&run->homes);
 }
 
 /* ---- Reading ---- */

@@ -262,6 +262,7 @@ static void on_tick(uv_timer_t *timer)
     if (run->space_ticks++ % SPACE_TICKS == 0 && run->evidence.harness == NULL)
         check_space(run);
     commands_look_at_keys(run->inject, run->ticked_ns);
+    incident_log_check_timer(&run->cluster, run->ticked_ns);
     run->ticked_ns = run->loop.mono_ns;
     step_tick(run);
     stage_tick(run);

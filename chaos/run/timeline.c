@@ -86,6 +86,7 @@ static void note_ttl_holds(struct run *run)
 
 static void finish(struct run *run)
 {
+    incident_log_copy(&run->cluster, run->evidence.began_ns, &run->evidence.incidents);
     if (run->engine.failed) {
         stage_enter(run, STAGE_END);
         return;

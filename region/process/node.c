@@ -52,9 +52,19 @@ static void post_direct_writes(struct home_board *board, uint16_t own, const str
     }
 }
 
+static void post_direct_request(struct direct_requests *requests, uint64_t now_ns)
+{
+    atomic_store_explicit(&requests->last_ns, now_ns, memory_order_relaxed);
+    if (requests->first_ns == 0)
+        requests->first_ns = now_ns;
+}
+
 static void on_reply(void *context, uint64_t token, struct op *op)
 {
     struct node *node = context;
+    if (op->direct && !op->exempt && node->homes.board && op_shape(op->kind) < OP_SHAPE_CONTROL)
+        post_direct_request(&node->homes.board->direct_requests[node->core.region],
+                            node->admin.loop->mono_ns);
     if (op->direct_writes > 0 && node->homes.board)
         post_direct_writes(node->homes.board, node->core.region, op);
     serve_reply(node->serve, token, op);

@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "chaos/verdict/journal/tally.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
@@ -124,8 +125,8 @@ static struct region_process *start_region(struct door_route *route, struct exch
     if (process != NULL)
         return process;
     name = utf8_prefix(name, NAME_SHOWN_MAX);
-    buf_printf(&message, "Region '%.*s' is not in this cluster, which has ", (int)name.len,
-               (const char *)name.at);
+    buf_printf(&message, TALLY_UNKNOWN_REGION "%.*s' is not in this cluster, which has ",
+               (int)name.len, (const char *)name.at);
     cluster_names(route->cluster, false, &message);
     if (region == REGION_ID_NONE)
         buf_append_text(&reason, "no AWS Region has this name");
@@ -141,7 +142,8 @@ static void refuse_witness(struct door_route *route, struct exchange *exchange,
 {
     struct buf message cleanup(buf_deinit) = {0};
     buf_printf(&message,
-               "Region '%s' holds a witness in this cluster: it has no items and answers no "
+               TALLY_UNKNOWN_REGION
+               "%s' holds a witness in this cluster: it has no items and answers no "
                "DynamoDB requests. Set the client's region to one that has a replica: ",
                region->name);
     cluster_names(route->cluster, false, &message);
@@ -191,6 +193,21 @@ static const struct envelope *find_envelope(const struct http_request *request)
     return query ? &rows[array_len(rows) - 1] : NULL;
 }
 
+/* Records the call under the name of its service, whatever its method is. */
+static void record_service(struct door_route *route, struct exchange *exchange, const char *text)
+{
+    const struct http_request *request = exchange_request(exchange);
+    struct buf message cleanup(buf_deinit) = {0};
+    struct bytes name = signed_service(request);
+    if (name.len == 0)
+        name = http_request_header(request, "x-amz-target");
+    buf_append_text(&message, TALLY_UNKNOWN_SERVICE);
+    buf_append_bytes(&message, utf8_prefix(name, NAME_SHOWN_MAX));
+    buf_printf(&message, "': %s", text);
+    door_record_refusal(route->recorder, bytes_is(request->method, "POST") ? exchange : NULL,
+                        API_UNKNOWN_OPERATION, buf_text(&message));
+}
+
 /* An SDK shows the text of an error only if it comes in the format of its service. */
 static void refuse_service(struct door_route *route, struct exchange *exchange)
 {
@@ -203,6 +220,7 @@ static void refuse_service(struct door_route *route, struct exchange *exchange)
     const char *code = api_error_name(API_UNKNOWN_OPERATION);
     const struct envelope *xml = find_envelope(request);
     struct buf body cleanup(buf_deinit) = {0};
+    record_service(route, exchange, text);
     if (xml != NULL) {
         const struct http_header type = {bytes_literal("content-type"), bytes_literal("text/xml")};
         buf_printf(&body, "%s<Error><Code>%s</Code><Message>%s</Message></Error>%s", xml->open,
@@ -217,7 +235,7 @@ static void refuse_service(struct door_route *route, struct exchange *exchange)
         json_decref(error);
         exchange_respond(exchange, 400, headers, array_len(headers), buf_view(&body));
     } else {
-        answer_self(route, exchange, API_UNKNOWN_OPERATION, text);
+        door_route_answer(route, exchange, API_UNKNOWN_OPERATION, text);
     }
 }
 

@@ -5,7 +5,6 @@
 
 #include "chaos/control/monitor/home_evidence.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "chaos/base/text/json_get.h"
@@ -18,64 +17,39 @@
 #include "region/api/harness/home_json.h"
 #include "region/state/home_tally.h"
 
-enum { ANSWER_MS_MAX = 20000, STRAY_TEXT_MAX = 2048, RULE_TEXT_MAX = 200, MS_NS = 1000000 };
+enum { STRAY_TEXT_MAX = 2048, RULE_TEXT_MAX = 200, MS_NS = 1000000 };
 enum { STATUS_AGE_MS = 250 }; /* a status may be so old, so its oldest write may be older */
 
 struct collector {
     struct cluster *cluster;
     struct evidence *evidence;
     const struct home_poll *poll;
-    json_t *seen; /* the ids of the rows that were taken, as several Regions have each row */
+    json_t *seen;      /* the ids of the rows that were taken, as several Regions have each row */
+    uint64_t since_ms; /* home_evidence_earliest_ms */
 };
-
-/* ---- Asking ---- */
-
-static void keep_late(void *context, struct region_process *region,
-                      const struct http_answer *answer)
-{
-    ((struct home_poll *)context)->late[region->index] = region_call_json(answer);
-}
-
-static void keep_response(void *context, struct region_process *region,
-                          const struct http_answer *answer)
-{
-    struct home_poll *poll = context;
-    poll->response[region->index] = region_call_json(answer);
-    if (poll->late_path != NULL && poll->response[region->index] != NULL &&
-        region->state == REGION_RUNNING)
-        region_call(&poll->calls, region,
-                    (struct region_call){poll->late_path, .timeout_ms = ANSWER_MS_MAX}, keep_late);
-}
-
-void home_poll_end(struct home_poll *poll)
-{
-    region_call_cancel(&poll->calls);
-    for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
-        json_decref(poll->response[i]);
-        json_decref(poll->late[i]);
-    }
-    free(poll->late_path);
-    *poll = (struct home_poll){.calls.context = poll};
-}
-
-void home_poll_ask(struct home_poll *poll, struct cluster *cluster, bool rows, uint64_t since_ms)
-{
-    char *path cleanup(text_release) =
-        text_new("/tidemark/%s?since_ms=%" PRIu64, rows ? "strays" : "homes", since_ms);
-    home_poll_end(poll);
-    poll->late_path = rows ? text_new("%s&kind=late", path) : NULL;
-    region_call_all(&poll->calls, cluster, (struct region_call){path, .timeout_ms = ANSWER_MS_MAX},
-                    keep_response);
-}
 
 /* ---- Counts and strays ---- */
 
 uint64_t home_evidence_moment(const struct evidence *evidence, uint64_t wall_ms)
 {
-    uint64_t began_ms = evidence->began_wall_ms;
-    return wall_ms == 0
-               ? 0
-               : evidence->began_ns + (wall_ms > began_ms ? wall_ms - began_ms : 0) * MS_NS;
+    if (wall_ms == 0)
+        return 0;
+    int64_t ns = incidents_elapsed_ns(&evidence->incidents, evidence->began_ns,
+                                      (int64_t)((wall_ms - evidence->began_wall_ms) * MS_NS));
+    return evidence->began_ns + (ns > 0 ? (uint64_t)ns : 0);
+}
+
+uint64_t home_evidence_earliest_ms(const struct evidence *evidence)
+{
+    int64_t least_ns = 0, steps_ns = 0;
+    incidents_each(step, &evidence->incidents) {
+        if (step->kind != INCIDENT_CLOCK_STEP)
+            continue;
+        steps_ns += step->amount_ns;
+        int64_t ns = (int64_t)(step->from_ns - evidence->began_ns) + steps_ns;
+        least_ns = ns < least_ns ? ns : least_ns;
+    }
+    return evidence->began_wall_ms - (uint64_t)(-least_ns / MS_NS);
 }
 
 static uint64_t moment_of(const struct collector *to, json_t *object, const char *member)
@@ -109,7 +83,7 @@ static bool take_tally(struct collector *to, uint8_t region, const char *table, 
 {
     struct evidence *evidence = to->evidence;
     uint64_t number = json_get_whole(json, "down_ms"),
-             from_ms = evidence->excerpt ? evidence->began_wall_ms : 0;
+             from_ms = evidence->excerpt ? to->since_ms : 0;
     bool of_move = number >= HOME_TALLY_OF_MOVES, cut = json_get_whole(json, "first_ms") < from_ms;
     struct takeover_tally tally = {.table = evidence_text(evidence, "%s", table),
                                    .region = region,
@@ -198,6 +172,8 @@ static void take_losses(struct collector *to, json_t *lost_disk)
     }
     for (uint32_t i = 0; i < evidence->disk_loss_count; i++) {
         const struct evidence_loss *loss = &evidence->disk_losses[i];
+        if (loss->why == EVIDENCE_LOSS_DOWN && to->poll->response[loss->region] != NULL)
+            continue;
         /* In a live cluster, the loss may be older than the counts. */
         bool counts =
             unsaved >> loss->region & 1 || !(evidence->excerpt || saved >> loss->region & 1);
@@ -212,7 +188,7 @@ static bool has_no_counts(const struct collector *to, const struct region_proces
     bool dead_throughout = region->state == REGION_DEAD;
     json_each_member(table, kept, to->cluster->homes.tables)
         dead_throughout &= region->service.ended_ms < json_get_whole(kept, "since_ms") ||
-                           region->service.ended_ms < to->evidence->began_wall_ms;
+                           region->service.ended_ms < to->since_ms;
     return dead_throughout || region_is_arriving(region);
 }
 
@@ -321,7 +297,7 @@ static void take_rules(struct collector *to, const char *name, json_t *kept, jso
     *arena_add(&evidence->arena, evidence->homes.tables, evidence->homes.table_count,
                evidence->homes.table_cap) = table;
     json_each(move, json_object_get(kept, "handovers"))
-        if (json_get_whole(move, "at_ms") + policy.settle_ms >= evidence->began_wall_ms)
+        if (json_get_whole(move, "at_ms") + policy.settle_ms >= to->since_ms)
             take_move(to, table.name, move);
 }
 
@@ -334,8 +310,7 @@ static void take_outage(struct collector *to, const char *region, const char *ta
     _Static_assert(OUTAGES_PAST_MAX + HOME_OUTAGES_MAX <= EVIDENCE_OUTAGES_MAX, "all outages fit");
     struct evidence *evidence = to->evidence;
     uint8_t home = index_of(cluster_find(to->cluster, bytes_text(region)));
-    bool in_span = down_ms >= evidence->began_wall_ms ||
-                   (evidence->recent && back_ms >= evidence->began_wall_ms);
+    bool in_span = down_ms >= to->since_ms || (evidence->recent && back_ms >= to->since_ms);
     if (home != SCENARIO_REGION_NONE && in_span && down_ms > to->cluster->outages.started_ms)
         (void)evidence_add_outage(
             evidence,
@@ -360,7 +335,7 @@ void home_evidence_collect(struct cluster *cluster, const struct home_poll *poll
                            struct evidence *evidence)
 {
     json_t *seen cleanup(json_release) = json_object();
-    struct collector to = {cluster, evidence, poll, seen};
+    struct collector to = {cluster, evidence, poll, seen, home_evidence_earliest_ms(evidence)};
     evidence->homes.counted = true;
     cluster_each(region, cluster)
         if (!region->witness &&

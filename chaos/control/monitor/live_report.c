@@ -315,19 +315,20 @@ static void read_ledgers(uv_timer_t *timer)
     uv_timer_start(&report->timer, flush_journal, report->ledger == NULL ? 0 : LEDGERS_MS_MAX, 0);
 }
 
-static void on_homes(void *poll)
+static void on_homes(struct home_poll *poll)
 {
-    uv_timer_start(&container_of((struct home_poll *)poll, struct live_report, homes)->timer,
-                   read_ledgers, 0, 0);
+    uv_timer_start(&container_of(poll, struct live_report, homes)->timer, read_ledgers, 0, 0);
 }
 
 static void ask_homes(struct live_report *report)
 {
     if (report->job->scenario.homes != NULL)
-        home_poll_ask(&report->homes, report->cluster, true, report->job->evidence.began_wall_ms);
-    report->homes.calls.done = on_homes;
-    if (region_call_is_open(&report->homes.calls, NULL))
-        uv_timer_start(&report->timer, read_ledgers, LEDGERS_MS_MAX, 0);
+        home_poll_ask(&report->homes, report->cluster, true,
+                      home_evidence_earliest_ms(&report->job->evidence));
+    report->homes.done = on_homes;
+    if (home_poll_is_open(&report->homes))
+        uv_timer_start(&report->timer, read_ledgers,
+                       report->homes.read_count > 0 ? HOME_POLL_MS_MAX : LEDGERS_MS_MAX, 0);
     else
         read_ledgers(&report->timer);
 }

@@ -89,7 +89,7 @@ static bool read_moment(struct control_request *request, const char *name, uint6
     if (!control_query_whole(request, name_ms.text, 0, wall_ns / LIVE_REPORT_MS_NS + AHEAD_MS_MAX,
                              &at_ms))
         return false;
-    uint64_t ago_ns = numbers_since(at_ms * LIVE_REPORT_MS_NS, wall_ns);
+    uint64_t ago_ns = numbers_since(incident_log_moment(request->control->cluster, at_ms), now_ns);
     struct bytes ago = control_query(request, name);
     if (ago.at != NULL && (at_ms != 0 || !value_time(ago, &ago_ns)))
         return control_refuse(request, 400, "%s: expected a time such as 90s or 10m, and no %s",

@@ -81,6 +81,17 @@ static void copy_samples(const struct evidence *record, struct evidence *evidenc
             *evidence_sample(evidence, 0) = record->samples[i];
 }
 
+/* Also finds the time of day at the span's beginning, as the clock showed it then. */
+static void copy_incidents(struct cluster *cluster, struct evidence *evidence)
+{
+    struct loop *loop = cluster->loop;
+    incident_log_copy(cluster, evidence->began_ns, &evidence->incidents);
+    loop_update_time(loop);
+    int64_t ago_ns = (int64_t)(loop->mono_ns - evidence->began_ns) +
+                     incidents_sum_steps_ns(&evidence->incidents, evidence->began_ns, UINT64_MAX);
+    evidence->began_wall_ms = loop->wall_ms - (uint64_t)(ago_ns / (int64_t)LIVE_REPORT_MS_NS);
+}
+
 /* No Region's clock has shown a later time before `began_ms`. */
 static uint64_t find_past_ms(const struct cluster *cluster, uint64_t began_ms)
 {
@@ -308,7 +319,6 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
                           uint64_t ended_ns, struct live_report_job *job)
 {
     const struct evidence *record = config->record;
-    struct loop *loop = config->control->cluster->loop;
     struct evidence *evidence = &job->evidence;
     /* A grade in the journal may depend on a table that has ended long before. */
     bool recent = job->since_ns > record->began_ns && job->kind != LIVE_REPORT_JOURNAL;
@@ -317,7 +327,6 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     job->zero_ns = record->began_ns;
     job->zero_ms = record->began_wall_ms;
     begin_evidence(config, job);
-    loop_update_time(loop);
     evidence_mark_ongoing(evidence);
     if (shortened)
         gaps_add(&evidence->gaps, &evidence->arena, (struct gap){.kind = GAP_FORGOTTEN});
@@ -330,8 +339,7 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     evidence->seed = record->seed;
     evidence->began_ns = shortened ? whole_ns : asked_ns;
     evidence->ended_ns = ended_ns > evidence->began_ns ? ended_ns : evidence->began_ns;
-    evidence->began_wall_ms =
-        loop->wall_ms - (loop->mono_ns - evidence->began_ns) / LIVE_REPORT_MS_NS;
+    copy_incidents(config->control->cluster, evidence);
     if (evidence->recent)
         evidence->past_ms = find_past_ms(config->control->cluster, evidence->began_wall_ms);
     copy_faults(config->control->cluster, record, evidence);

@@ -46,6 +46,7 @@ struct recorder {
     struct live_report *report;
     struct watch_wait wait;
     uv_timer_t timer;
+    uint64_t due_ns; /* of the timer */
     uint32_t quick_rounds;
     bool resumes;                     /* no reset has replaced the stores of the last start */
     uint64_t had_stores;              /* bits: the Regions with a store of an earlier start */
@@ -76,7 +77,14 @@ static void take_sample(struct recorder *recorder)
 static void ask(uv_timer_t *timer)
 {
     struct recorder *recorder = container_of(timer, struct recorder, timer);
+    incident_log_check_timer(recorder->cluster, recorder->due_ns);
     watch_refresh(recorder->watch, &recorder->wait);
+}
+
+static void ask_in(struct recorder *recorder, uint64_t due_ms)
+{
+    recorder->due_ns = uv_hrtime() + due_ms * 1000000;
+    uv_timer_start(&recorder->timer, ask, due_ms, 0);
 }
 
 /* A table can get such a key without any event, as by another Region's UpdateTable. */
@@ -110,7 +118,7 @@ static void on_heard(struct watch_wait *wait, bool heard)
     live_report_forget(recorder->report,
                        watch_renew_history(recorder->watch, REPLICA_HISTORY_PAST_BYTES));
     recorder->quick_rounds -= recorder->quick_rounds > 0;
-    uv_timer_start(&recorder->timer, ask, pause_ms(recorder), 0);
+    ask_in(recorder, pause_ms(recorder));
 }
 
 /* ---- The last start ---- */
@@ -260,7 +268,7 @@ static void ask_within(struct recorder *recorder, uint64_t due_ms)
 {
     if (uv_is_active((uv_handle_t *)&recorder->timer) &&
         uv_timer_get_due_in(&recorder->timer) > due_ms)
-        uv_timer_start(&recorder->timer, ask, due_ms, 0);
+        ask_in(recorder, due_ms);
 }
 
 static void on_event(void *context, const struct cluster_event *event)
@@ -350,7 +358,7 @@ static void begin_record(struct recorder *recorder)
         return;
     recorder->watch = watch_new(cluster, record);
     recorder->wait.done = on_heard;
-    uv_timer_start(&recorder->timer, ask, SLOW_MS, 0);
+    ask_in(recorder, SLOW_MS);
 }
 
 struct recorder *recorder_open(struct control *control, struct door *door)

@@ -154,6 +154,46 @@ static void tell_denials(struct watched *region)
     }
 }
 
+/* ---- Refills ---- */
+
+/* Whether the Region serves each table of which it has a replica, by its own or another's status.
+ */
+static bool has_all_tables(const struct watched *region)
+{
+    const struct replica_history *replicas = &region->watch->replicas;
+    uint64_t own = UINT64_C(1) << region->region->index;
+    status_each(table, region->status->tables)
+        if (table->creating && !table->loading)
+            return false;
+    for (const struct replica_table *table = replicas->tables; table; table = table->hh.next)
+        if (replica_history_members(replicas, table, UINT64_MAX) & own &
+            ~replica_history_holders(table, UINT64_MAX))
+            return false;
+    return region->status->ready;
+}
+
+/* Records the time from the loss of the Region's store until it takes writes again. */
+static void follow_refill(const struct watched *region)
+{
+    const struct evidence *evidence = region->watch->evidence;
+    struct incidents *list = &region->watch->cluster->incidents.list;
+    struct incident refill = {INCIDENT_REFILL, UINT64_C(1) << region->region->index,
+                              .to_ns = INCIDENT_LASTS};
+    for (uint32_t i = 0; i < evidence->disk_loss_count; i++)
+        if (evidence->disk_losses[i].region == region->region->index &&
+            evidence_loss_is_total(&evidence->disk_losses[i]))
+            refill.from_ns = evidence->disk_losses[i].at_ns;
+    if (refill.from_ns == 0 || region->asked_ns < refill.from_ns || region->region->witness)
+        return;
+    struct incident *last = incidents_find(list, INCIDENT_REFILL, refill.regions, UINT64_MAX);
+    if (last == NULL || last->to_ns < refill.from_ns) {
+        incidents_add(list, refill);
+        last = &list->at[list->count - 1];
+    }
+    if (last->to_ns == INCIDENT_LASTS && has_all_tables(region))
+        last->to_ns = uv_hrtime();
+}
+
 /* ---- Asking ---- */
 
 static uint64_t dead_regions(const struct watch *watch)
@@ -199,6 +239,7 @@ static void take_answer(struct watched *region, const struct http_answer *answer
     region->status_asked_ns = region->asked_ns;
     region->had_tables |= status->tables.count > 0;
     remember(region);
+    follow_refill(region);
     tell_denials(region);
     tell_splits(region);
     groups_note_gaps(status, &region->gaps_noted_ns, region->watch->evidence);
@@ -321,6 +362,7 @@ static void tell_changes(struct watched *region, uint32_t leads, uint64_t confli
 void watch_sample(struct watch *watch, uint64_t now_ns)
 {
     struct evidence_sample *sample = evidence_sample(watch->evidence, now_ns);
+    incident_log_poll(watch->cluster);
     for (uint32_t i = 0; i < watch->count; i++) {
         struct watched *region = &watch->regions[i];
         uint64_t oldest_ms = 0;

@@ -3,6 +3,7 @@
 
 #include <stdio.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/verdict/journal/quality.h"
 #include "conflict/region_id.h"
 
@@ -31,6 +32,25 @@ static void note_refusal(char to[TALLY_REFUSAL_MAX], const struct journal_row *r
     else
         snprintf(to, TALLY_REFUSAL_MAX, "%s, no answer", name);
     blank_controls(to);
+}
+
+/* Counts the request if the front door's refusal begins with the prefix. */
+static void count_unknown(struct tally_unknown *to, const char *prefix,
+                          const struct journal_row *row, struct bytes message)
+{
+    char name[TALLY_NAME_MAX + 1];
+    if (row->region != REGION_ID_NONE || !text_take_prefix(&message, prefix))
+        return;
+    to->requests++;
+    to->writes += quality_is_about_items(row->kind) && op_writes(row->kind);
+    snprintf(name, sizeof(name), "%.*s", (int)message.len, (const char *)message.at);
+    name[strcspn(name, "'")] = 0;
+    blank_controls(name);
+    for (uint32_t i = 0; i < TALLY_NAMES_MAX; i++)
+        if (to->names[i][0] == 0 || strcmp(to->names[i], name) == 0) {
+            memcpy(to->names[i], name, strlen(name) + 1);
+            return;
+        }
 }
 
 bool journal_tally_counts(const struct journal_tally *tally, struct bytes table)
@@ -100,6 +120,9 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
         return;
     }
     tally->requests++;
+    tally->asked_id_set |= region_id_valid(row->region) ? UINT64_C(1) << row->region : 0;
+    count_unknown(&tally->unknown_regions, TALLY_UNKNOWN_REGION, row, tail->message);
+    count_unknown(&tally->unknown_services, TALLY_UNKNOWN_SERVICE, row, tail->message);
     for (unsigned rest = row->work.ignored; rest != 0; rest &= rest - 1)
         tally->ignored_headers[__builtin_ctz(rest)]++;
     tally->unread +=

@@ -15,7 +15,16 @@ struct journal_gap;
 struct journal_row;
 struct tail;
 
-enum { TALLY_REFUSAL_MAX = 384 };
+enum { TALLY_REFUSAL_MAX = 384, TALLY_NAMES_MAX = 4, TALLY_NAME_MAX = 64 };
+
+/* The front door's refusals begin so in the journal. A name and another quote follow. */
+#define TALLY_UNKNOWN_REGION "Region '"
+#define TALLY_UNKNOWN_SERVICE "Service '"
+
+struct tally_unknown { /* requests for Regions or services that the cluster lacks */
+    uint64_t requests, writes;
+    char names[TALLY_NAMES_MAX][TALLY_NAME_MAX + 1]; /* the first ones; the rest is empty */
+};
 
 struct journal_tally {
     const char *const *tables; /* the names of those that count; none: all do */
@@ -52,6 +61,8 @@ struct journal_tally {
     uint64_t denied; /* those of them that a policy did not allow */
     char mistake[TALLY_REFUSAL_MAX];
     enum api_error mistake_error;
+    struct tally_unknown unknown_regions, unknown_services;
+    uint64_t asked_id_set;                       /* the Regions that got a request of any kind */
     uint64_t ignored_headers[WORK_HEADER_COUNT]; /* requests with a bad value of each */
     /* Reads that were done, and that their Region has marked as stale. */
     struct {

@@ -31,6 +31,7 @@ void evidence_init(struct evidence *evidence, const struct scenario *scenario)
 
 void evidence_deinit(struct evidence *evidence)
 {
+    incidents_deinit(&evidence->incidents);
     user_log_deinit(&evidence->user_log);
     history_deinit(&evidence->history);
     history_deinit(&evidence->unjudged.history);

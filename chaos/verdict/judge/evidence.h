@@ -20,6 +20,7 @@
 #include "chaos/verdict/check/lost_by_version.h"
 #include "chaos/verdict/history/final_state.h"
 #include "chaos/verdict/history/history.h"
+#include "chaos/verdict/history/incident.h"
 #include "chaos/verdict/history/user_log.h"
 #include "chaos/verdict/journal/tally.h"
 #include "chaos/verdict/judge/gap.h"
@@ -281,8 +282,9 @@ struct evidence {
 
     struct evidence_homes homes;
     struct user_log user_log;
-    struct evidence_triggers { /* changes, over all Lambda functions, at the end of a run */
-        bool counted, partial; /* partial: `never` may be too low */
+    struct incidents incidents; /* with `--until`, also those after the span */
+    struct evidence_triggers {  /* changes, over all Lambda functions, at the end of a run */
+        bool counted, partial;  /* partial: `never` may be too low */
         uint64_t twice, never, lost;
         bool left_out; /* a template's trigger was not made, so all counts are lower bounds */
         uint64_t perhaps_twice, perhaps_lost; /* further ones, which are in doubt */

@@ -39,6 +39,13 @@ _Static_assert(SCENARIO_METRIC_COUNT <= 64, "a set of measurements is a word");
     (MISSING_WRITES | FINDINGS | TRIGGERS | ONLY(STRAYS) | ONLY(STALE_READS) | ONLY(WRITES) |      \
      ONLY(CONFLICTS) | ONLY(BOTH_WROTE) | ONLY(LAG) | ONLY(PHANTOMS) | ONLY(ZOMBIES))
 #define LOST_COUNTS (ONLY(RPO_COUNT) | ONLY(RPO_ITEMS) | ONLY(MISSING))
+#define FAILOVER_TIMES (ONLY(FAILOVER) | ONLY(ITEM_FAILOVER))
+#define OF_FAILURES (FAILOVER_TIMES | ONLY(ERROR_SPAN) | ONLY(UNRETRIED))
+/* These measurements lose their upper bound, and `failed_over` is unknown. */
+#define NO_UPPER_BOUND(set)                                                                        \
+    {                                                                                              \
+        .intact = ALL_BUT((set) | ONLY(FAILED_OVER)), .keep_least = (set)                          \
+    }
 
 static const struct {
     uint64_t intact;
@@ -51,6 +58,12 @@ static const struct {
     [GAP_BODIES_UNREAD] = {.intact = ALL_BUT(WAITS | TRAFFIC)},
     [GAP_CALLS_UNSEEN] = {.intact = ALL_BUT(WAITS | TRAFFIC) | ONLY(FAILED_OVER)},
     [GAP_FAULTS_UNSEEN] = {.intact = ALL_BUT(WAITS | TRAFFIC)},
+    [GAP_OWN_PORT] = NO_UPPER_BOUND(OF_FAILURES),
+    [GAP_PROXY_FAULT] = NO_UPPER_BOUND(OF_FAILURES | ONLY(USER_OUTAGE)),
+    [GAP_PROXY_DELAY] = {.intact = ALL_BUT(FAILOVER_TIMES), .bounded = FAILOVER_TIMES},
+    [GAP_STOPS_MISSED] = NO_UPPER_BOUND(FAILOVER_TIMES),
+    [GAP_REGION_BYPASSED] =
+        NO_UPPER_BOUND(ONLY(FAILOVER) | ONLY(USER_OUTAGE) | ONLY(USER_ERROR_RATE)),
     [GAP_TABLE_UNREADABLE] = {.intact = ALL_BUT(LOST | ONLY(LOST_OTHER) | ONLY(MISSING))},
     [GAP_TABLE_UNTRACED] = {.intact = ALL_BUT(MISSING_WRITES | FINDINGS)},
     [GAP_TABLE_EMPTIED] = {.intact = ALL_BUT(LOST | ONLY(MISSING))},
@@ -66,6 +79,8 @@ static const struct {
     [GAP_EARLIER_UNSETTLED] = {.intact = ALL_BUT(ONLY(LOST_UPDATES) | ONLY(MISSING) | FINDINGS)},
     [GAP_WRITES_UNEXPLAINED] = {.intact = ALL_BUT(MISSING_WRITES | FINDINGS | ONLY(WRITES))},
     [GAP_HOME_COUNTS] = {.intact = ALL_BUT(ONLY(STRAYS) | ONLY(ROUTED))},
+    [GAP_REGION_UNKNOWN] = {.intact = ALL_BUT(ONLY(ROUTED))},
+    [GAP_CLOCK_SET_BACK] = {.intact = ALL_BUT(HOMES & ~ONLY(STRAYS))},
     [GAP_TRIGGER_LEFT_OUT] = {.intact = ALL_BUT(TRIGGERS)},
     [GAP_STREAM_UNREAD] = {.intact = ALL_BUT(ONLY(NEVER_HANDLED))},
     [GAP_STALE_UNMARKED] = {.intact = ALL_BUT(ONLY(STALE_READS))},
@@ -94,6 +109,10 @@ struct range gaps_widen_table(const struct gaps *gaps, const char *table,
         if (!gap_affects(gap, metric) ||
             (table != NULL && gap->table != NULL && strcmp(table, gap->table) != 0))
             continue;
+        if (gap->kind == GAP_PROXY_DELAY && isinf(range.most))
+            continue; /* the delay is not why the upper bound is missing */
+        if (isinf(range.least) && effects[gap->kind].keep_least >> metric & 1)
+            continue; /* a wait that never ended keeps its own reason */
         if (effects[gap->kind].bounded >> metric & 1 && gap->count > 0)
             range.most += (double)gap->count;
         else if ((ONLY_GROW | effects[gap->kind].keep_least) >> metric & 1)
@@ -104,4 +123,14 @@ struct range gaps_widen_table(const struct gaps *gaps, const char *table,
         range.gap = first;
     }
     return range;
+}
+
+struct range gaps_widen_service(const struct gaps *gaps, struct range failover)
+{
+    for (uint32_t i = 0; i < gaps->count; i++) {
+        bool of_journal = gap_affects(&gaps->at[i], METRIC_ERROR_RATE);
+        failover = gaps_widen(&(struct gaps){&gaps->at[i], 1, 1},
+                              of_journal ? METRIC_USER_OUTAGE : METRIC_FAILOVER, failover);
+    }
+    return failover;
 }

@@ -18,6 +18,12 @@ enum gap_kind {
     GAP_CALLS_UNSEEN,    /* calls to DAX may have failed without a row */
     GAP_FAULTS_UNSEEN,   /* there were more faults than the evidence holds */
 
+    GAP_OWN_PORT,        /* a stopped Region had clients whose failures the journal lacks */
+    GAP_PROXY_FAULT,     /* a user's proxy may have kept requests from the cluster */
+    GAP_PROXY_DELAY,     /* it delayed them by up to `count` nanoseconds */
+    GAP_STOPS_MISSED,    /* all stops were faults on requests, and hit none */
+    GAP_REGION_BYPASSED, /* an instance of the service did not use its own, faulty Region */
+
     GAP_TABLE_UNREADABLE, /* it lacks its KMS key, and may have the only copy of a write */
     GAP_TABLE_UNTRACED,   /* it was never made, or it ended in a way that cannot be counted */
     GAP_TABLE_EMPTIED,    /* it was lost with items whose writes are not known */
@@ -34,6 +40,8 @@ enum gap_kind {
     GAP_WRITES_UNEXPLAINED, /* a Region has numbered more writes than anything accounts for */
 
     GAP_HOME_COUNTS,      /* some Regions did not report their strays */
+    GAP_REGION_UNKNOWN,   /* writes were sent to a Region that the cluster lacks */
+    GAP_CLOCK_SET_BACK,   /* the counts cannot be put in order with an outage or a move */
     GAP_TRIGGER_LEFT_OUT, /* a template's trigger was not made */
     GAP_STREAM_UNREAD,    /* some changes were not compared with those that were handled */
     GAP_STALE_UNMARKED,   /* with three copies, a copy that is behind marks no read as stale */
@@ -64,6 +72,8 @@ bool gap_affects(const struct gap *gap, enum scenario_metric metric);
 /* Widens a range of this measurement by all gaps that affect it, except those of other tables. */
 struct range gaps_widen_table(const struct gaps *gaps, const char *table,
                               enum scenario_metric metric, struct range range);
+/* Widens a service's failover time. The switch measures it, so it survives a gap in the journal. */
+struct range gaps_widen_service(const struct gaps *gaps, struct range failover);
 
 static inline struct range gaps_widen(const struct gaps *gaps, enum scenario_metric metric,
                                       struct range range)

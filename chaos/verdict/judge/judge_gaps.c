@@ -3,8 +3,10 @@
  * from the facts that a run saves, so that a recheck finds them too, also in older releases' files.
  */
 
+#include "chaos/verdict/history/items.h"
 #include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/judge/untested.h"
 
 static void add_if(bool applies, struct outcome *outcome, struct gap gap)
 {
@@ -52,6 +54,55 @@ static void add_tables(struct outcome *outcome)
     }
 }
 
+static void add_proxies(struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    uint64_t delay_ns = 0;
+    incidents_each(each, &evidence->incidents)
+        if (each->kind == INCIDENT_PROXY_DELAY && each->from_ns <= evidence->ended_ns)
+            numbers_raise(&delay_ns, (uint64_t)each->amount_ns);
+    add_if(incidents_find(&evidence->incidents, INCIDENT_PROXY_FAULT, 0, evidence->ended_ns) !=
+               NULL,
+           outcome, (struct gap){.kind = GAP_PROXY_FAULT});
+    add_if(delay_ns > 0, outcome, (struct gap){GAP_PROXY_DELAY, .count = delay_ns});
+}
+
+static void add_stops(struct outcome *outcome)
+{
+    uint64_t direct = untested_find_own_ports(outcome), bypassed = untested_find_bypassed(outcome);
+    add_if(direct != 0, outcome, (struct gap){GAP_OWN_PORT, .regions = direct});
+    add_if(bypassed != 0, outcome, (struct gap){GAP_REGION_BYPASSED, .regions = bypassed});
+    add_if(direct == 0 && untested_all_missed(outcome), outcome,
+           (struct gap){.kind = GAP_STOPS_MISSED});
+}
+
+/* Whether the clock may have shown the time of day of this moment twice. */
+static bool is_ambiguous(const struct evidence *evidence, uint64_t at_ns)
+{
+    incidents_each(step, &evidence->incidents) {
+        uint64_t back_ns = -(uint64_t)step->amount_ns;
+        if (step->kind == INCIDENT_CLOCK_STEP && step->amount_ns < 0 && at_ns != 0 &&
+            at_ns + back_ns >= step->from_ns && at_ns <= step->to_ns + back_ns)
+            return true;
+    }
+    return false;
+}
+
+static void add_routing(struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    const struct evidence_homes *homes = &evidence->homes;
+    uint64_t refused = evidence->tally.unknown_regions.writes;
+    bool ambiguous = false;
+    for (uint32_t i = 0; i < homes->outage_count; i++)
+        ambiguous |= is_ambiguous(evidence, homes->outages[i].down_ns) ||
+                     is_ambiguous(evidence, homes->outages[i].back_ns);
+    for (uint32_t i = 0; i < homes->move_count; i++)
+        ambiguous |= is_ambiguous(evidence, homes->moves[i].at_ns);
+    add_if(refused > 0, outcome, (struct gap){GAP_REGION_UNKNOWN, .count = refused});
+    add_if(ambiguous, outcome, (struct gap){.kind = GAP_CLOCK_SET_BACK});
+}
+
 void judge_gaps(struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
@@ -66,6 +117,11 @@ void judge_gaps(struct outcome *outcome)
     add_event(outcome, EVIDENCE_AWS_UNSEEN, GAP_CALLS_UNSEEN);
     add_event(outcome, EVIDENCE_FAULTS_UNSEEN, GAP_FAULTS_UNSEEN);
     add_tables(outcome);
+    if (outcome_is_program(outcome)) {
+        add_proxies(outcome);
+        add_stops(outcome);
+    }
+    add_routing(outcome);
     add_if(evidence->direct_writes > 0, outcome,
            (struct gap){GAP_DIRECT_UNTIMED, .count = evidence->direct_writes});
     add_if(uncounted != 0, outcome, (struct gap){GAP_HOME_COUNTS, .regions = uncounted});

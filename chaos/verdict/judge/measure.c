@@ -322,7 +322,7 @@ struct range measure_expect(const struct outcome *outcome, const struct scenario
         return gaps_widen_table(&outcome->gaps, expect->table, metric,
                                 measure_of_table(outcome, expect->table, metric));
     if (metric == METRIC_FAILOVER && outcome_has_service(outcome))
-        metric = METRIC_USER_OUTAGE; /* both come from the switch's log, and share its gaps */
+        return gaps_widen_service(&outcome->gaps, measure_without_gaps(outcome, expect));
     return gaps_widen(&outcome->gaps, metric, measure_without_gaps(outcome, expect));
 }
 

@@ -117,9 +117,14 @@ bool measure_waits_on_purpose(const struct outcome *outcome, const char *table);
 const struct failover_outage *measure_worst_outage(const struct outcome *outcome,
                                                    const char *table);
 
-/* measure_users.c, and its part in measure_stacks.c: they fill outcome->users. */
+/* measure_users.c, and its parts in measure_stacks.c and measure_hidden.c: they fill
+ * outcome->users. */
 void measure_users(struct outcome *outcome);
 void measure_stacks(struct outcome *outcome);
+void measure_hidden_errors(struct outcome *outcome);
+/* Whether one fault was on the Region for all of this time. */
+bool measure_is_faulty(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
+                       uint64_t to_ns);
 /* Why the users' outage is not known exactly. */
 enum user_doubt measure_user_doubt(const struct outcome *outcome);
 

@@ -12,8 +12,8 @@
 
 /* ---- Requests ---- */
 
-static bool is_struck_throughout(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
-                                 uint64_t to_ns)
+bool measure_is_faulty(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
+                       uint64_t to_ns)
 {
     for (uint32_t i = 0; i < outcome->evidence->fault_count; i++) {
         const struct evidence_fault *fault = &outcome->evidence->faults[i];
@@ -26,7 +26,7 @@ static bool is_struck_throughout(const struct outcome *outcome, uint8_t region, 
 
 static bool is_struck(const struct outcome *outcome, uint8_t region, uint64_t at_ns)
 {
-    return is_struck_throughout(outcome, region, at_ns, at_ns);
+    return measure_is_faulty(outcome, region, at_ns, at_ns);
 }
 
 /* A load generator that ends drops its open requests, and these are no errors. A user who gives up
@@ -96,7 +96,7 @@ static void find_periods(const struct outcome *outcome, struct user_figures *use
             good_ns[row->region] > period.span.to_ns || !(period.regions >> row->region & 1);
         /* Under one fault, rare orders may all fail while browsing works. */
         bool lasts = stayed >> row->region & 1 &&
-                     is_struck_throughout(outcome, row->region, period.span.to_ns, row->from_ns);
+                     measure_is_faulty(outcome, row->region, period.span.to_ns, row->from_ns);
         uint64_t calm_ns = lasts ? STRUCK_CALM_NS : CALM_NS;
         stayed |= UINT64_C(1) << row->region;
         if (users->period_count == 0 || (served && row->from_ns > period.span.to_ns + calm_ns)) {
@@ -309,6 +309,7 @@ void measure_users(struct outcome *outcome)
     explain(outcome, &outcome->users.longest);
     outcome->users.doubt = find_doubt(outcome);
     measure_stacks(outcome);
+    measure_hidden_errors(outcome);
 }
 
 /* Also the failover time of a service: the longest period of errors, or wait for an answer. */
@@ -323,6 +324,9 @@ struct range measure_of_user_outage(const struct outcome *outcome,
     numbers_raise(&ns, of_wait ? users->waiting_ns : 0);
     if (!sure && users->bad == 0 && ns < USER_PATIENCE_NS)
         return range_unknown(RANGE_USERS);
+    double hidden_ns = users->hidden.open ? INFINITY : (double)length_of(users->hidden.span);
+    if (sure && of_wait && hidden_ns > (double)ns)
+        return range_between((double)ns, hidden_ns, RANGE_ERRORS_HIDDEN);
     return range_between((double)ns, sure ? (double)ns : INFINITY, RANGE_USERS);
 }
 

@@ -37,6 +37,7 @@ enum range_reason {
     RANGE_STILL_WAITING,
     RANGE_ITEMS_NOT_WRITTEN,
     RANGE_ITEM_WAITED_EARLIER,
+    RANGE_ERRORS_HIDDEN,
     RANGE_MOVE_UNTRIED,
     RANGE_MOVE_UNENDED,
     RANGE_WAITS,   /* outcome.failover has the details */

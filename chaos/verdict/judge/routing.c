@@ -147,6 +147,46 @@ static void judge_table(const struct outcome *outcome, struct judged_table *tabl
         judge_return(table, &homes->outages[i]);
 }
 
+static bool has_table(const struct evidence_table *tables, uint32_t count, const char *name)
+{
+    for (uint32_t i = 0; i < count; i++)
+        if (strcmp(tables[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+/* Finds a written, eventual global table without rules. A Region that is down may be its replica.
+ */
+static const char *find_without_rules(const struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    for (uint32_t i = 0; i < evidence->table_count; i++) {
+        const struct evidence_table *table = &evidence->tables[i];
+        bool needs_rules = __builtin_popcountll(table->regions | evidence->down_regions) != 1 &&
+                           !table->final.ever_strong &&
+                           measure_find_table(outcome, table->name)->written;
+        for (uint32_t j = 0; j < evidence->homes.table_count && needs_rules; j++)
+            needs_rules = strcmp(evidence->homes.tables[j].name, table->name) != 0;
+        if (needs_rules)
+            return table->name;
+    }
+    return NULL;
+}
+
+/* Looks for rules of a table that never existed, which may be meant for a table without rules. */
+static void judge_names(const struct outcome *outcome, struct routing *result)
+{
+    const struct evidence *evidence = outcome->evidence;
+    for (uint32_t i = 0; i < evidence->homes.table_count; i++) {
+        const struct routing_table *rules = &evidence->homes.tables[i];
+        if (has_table(evidence->tables, evidence->table_count, rules->name))
+            continue;
+        result->without_rules = find_without_rules(outcome);
+        result->first[ROUTING_TABLE_ABSENT].table = result->without_rules != NULL ? rules : NULL;
+        return;
+    }
+}
+
 struct routing routing_judge(const struct outcome *outcome, const char *only)
 {
     const struct evidence_homes *homes = &outcome->evidence->homes;
@@ -157,6 +197,8 @@ struct routing routing_judge(const struct outcome *outcome, const char *only)
             judge_table(outcome, &table);
         free(table.tallies);
     }
+    if (only == NULL && result.written > 0)
+        judge_names(outcome, &result);
     return result;
 }
 

@@ -41,6 +41,7 @@ enum routing_finding_kind {
     ROUTING_LATE,
     ROUTING_NO_RULE,
     ROUTING_RULE_UNMATCHED,
+    ROUTING_TABLE_ABSENT,
     ROUTING_MOVE_UNWRITTEN,
     ROUTING_MOVE_SETTLING,
     ROUTING_MOVE_DRAINED,
@@ -59,7 +60,8 @@ struct routing_finding {
 };
 
 struct routing {
-    uint32_t written; /* eventual tables with rules that took a write */
+    uint32_t written;          /* eventual tables with rules that took a write */
+    const char *without_rules; /* of ROUTING_TABLE_ABSENT: a global table that was written */
     struct routing_finding first[ROUTING_KIND_COUNT];
 };
 

@@ -43,6 +43,14 @@ struct user_green {
     uint64_t requests, bad; /* to DynamoDB; 0: there was no such time */
 };
 
+/* A span of bad requests to DynamoDB that no retry made good, in a Region that had users. */
+struct user_hidden {
+    struct user_span span;
+    uint32_t count; /* 0: there is none, or the users' own errors cover it */
+    uint8_t region;
+    bool open; /* its end was not seen */
+};
+
 struct user_figures {
     uint64_t counts[USER_KIND_COUNT];
     uint64_t good, bad;
@@ -52,6 +60,7 @@ struct user_figures {
     uint32_t doubted; /* the index of the fault if UNTRIED, or of the Region */
     uint32_t period_count;
     struct user_period longest;
+    struct user_hidden hidden; /* the longest */
     struct user_green green[SCENARIO_REGIONS_MAX];
 
     struct user_span

@@ -60,8 +60,9 @@ json_t *facts_regions_json(const struct outcome *outcome, uint64_t index_set)
 
 uint64_t facts_wall_ms(const struct outcome *outcome, uint64_t at_ns)
 {
-    return outcome->evidence->began_wall_ms +
-           (uint64_t)((int64_t)(at_ns - outcome->evidence->began_ns) / 1000000);
+    const struct evidence *evidence = outcome->evidence;
+    at_ns += (uint64_t)incidents_sum_steps_ns(&evidence->incidents, evidence->began_ns, at_ns);
+    return evidence->began_wall_ms + (uint64_t)((int64_t)(at_ns - evidence->began_ns) / 1000000);
 }
 
 json_t *facts_value(enum scenario_metric metric, double value)

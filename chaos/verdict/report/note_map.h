@@ -73,6 +73,9 @@ NOTE(MORE_FAULTS, EVENT, "", "and {count} more fault[|s]<, of which {wipes} wipe
 NOTE(IDLE_FAULTS, EVENT, "", "{count} fault[|s] had no effect")
 NOTE(KEY_UNUSABLE, EVENT, "", "a KMS key was unusable")
 NOTE(DAX_STOPPED, EVENT, "", "DAX did not serve all the time")
+NOTE(PROXY_CHANGED, EVENT, "", "a proxy of yours got a toxic, or was disabled")
+NOTE(CLOCK_STEPPED, EVENT, "", "the machine< slept, or its clock jumped ahead, for {ahead}>"
+     "<'s clock was set back by {back}>")
 NOTE(BACK, EVENT, "", "{regions} [was|were] back")
 NOTE(STILL_DOWN, EVENT, "", "{regions} [was|were] still down")
 NOTE(DATA_LOST, EVENT, "", "{region}: {effect}{-why}")
@@ -92,6 +95,11 @@ NOTE(WAIT, FIGURE, "Failover", "<{bound}: >from< {waited} before> {from} to {to}
 NOTE(WAIT_OF_ONE, FIGURE, "Failover", "<{bound}: >one request, {from}<, after {waited} in a queue>")
 NOTE(WAIT_OPEN, FIGURE, "Failover", "since {from}")
 NOTE(NO_ERRORS, FIGURE, "Failover", "No request failed, so that is the slowest write's time.")
+NOTE(STOOD_STILL, WARNING, "Failover", "Tidemark itself stood still for {duration} or more during "
+     "that wait.", "Run the test again, on a machine that is neither suspended nor overloaded.")
+NOTE(REGION_UNUSED, FIGURE, "Failover", "The program sent no request to {regions}.")
+NOTE(STOP_UNTRIED, CAVEAT, "Untested", "No request was sent during {verb}< in {regions}>.",
+     "Keep the program sending requests during the fault, or let the fault last longer.")
 NOTE(NO_LEADER, FIGURE, "No leader", "A partition of strong table {table} had no leader for "
      "{duration}<, and still has none{-open}>. While two members reach each other, that time is "
      "Tidemark's own election, and does not predict AWS's.")
@@ -112,6 +120,12 @@ NOTE(READS_SAMPLED, FIGURE, "Reads", "Latency and staleness come from a sample, 
 NOTE(LOW_LOAD, WARNING, "Load", "Of {asked} operations a second, only {begun} were begun.")
 NOTE(MISTAKES, FIGURE, "Refused", "{count} request[|s]<, {denied} of them by a policy><, perhaps "
      "as a table is lost{-table_lost}>.< The first: {first}.>")
+NOTE(UNKNOWN_REGIONS, CAVEAT, "Refused",
+     "{count} request[ was|s were] for a Region that this cluster does not serve<: {names,}>.",
+     "Check the Regions of your clients.")
+NOTE(UNKNOWN_SERVICES, WARNING, "Refused",
+     "{count} call[ was|s were] to a service that Tidemark lacks<: {names,}>.",
+     "Give that service its own endpoint.")
 NOTE(REFUSED_STATEMENTS, FIGURE, "Refused",
      "At least {count} statement[|s] of batches<, first on table {table}>.")
 NOTE(IGNORED_HEADER, FIGURE, "Ignored", "{count} request[|s] had a bad header {header}.",
@@ -146,6 +160,9 @@ NOTE(USER_ERRORS, WARNING, "Users", "{-count}Of {requests} request[|s],< {failed
 NOTE(USERS_SERVED, FIGURE, "Users", "{requests} request[ was|s were] answered, none with a 5xx.")
 NOTE(CLIENT_ERRORS, WARNING, "Users",
      "{count} answer[|s] had a 4xx status, which no figure counts as an error.")
+NOTE(ERRORS_HIDDEN, CAVEAT, "Users", "{count} DynamoDB request[|s] failed in {region} without a "
+     "successful retry, while its users got no 5xx.",
+     "Answer such failures with a 5xx, or set a threshold on `failover`.")
 NOTE(USERS_UNJUDGED, FIGURE, "Users", "{-count}Not judged:< {waiting} still waiting,>< {left} "
      "dropped as the load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
 NOTE(SLOWEST_ANSWER, FIGURE, "Slowest", "The slowest answer took {duration}.")
@@ -313,6 +330,19 @@ DOUBT(BODIES_UNREAD, "The front door refused {count} request[|s] unread, as it h
 DOUBT(ENDED_LATER, "A wait was not over at the end of the span.", "Choose a later --until.")
 DOUBT(CALLS_UNSEEN, "{event}", "Keep DAX serving, or measure the waits in your program.")
 DOUBT(FAULTS_UNSEEN, "{event}", "Inject fewer faults in one run.")
+DOUBT(OWN_PORT, "{regions} took requests at [its own port|their own ports], where Tidemark cannot "
+      "time a wait.", "Send all requests to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
+DOUBT(PROXY_FAULT, "A proxy of yours had a toxic or was disabled, so requests may have waited "
+      "where Tidemark cannot see them.", "Use the fault `client.block` instead.")
+DOUBT(PROXY_DELAY, "A proxy of yours added up to {duration} to each request.",
+      "Allow for that delay in the threshold.")
+DOUBT(STOPS_MISSED, "The faults on requests hit none, so no failover was tested.",
+      "Check the fault's Region, table and operations, and send such requests while it lasts.")
+DOUBT(REGION_BYPASSED, "{regions} got no request, although [its instance|their instances] served "
+      "users during the fault.",
+      "Let each instance sign for its own Region, which is in AWS_REGION.")
+DOUBT(PERHAPS_HIDDEN, "DynamoDB requests failed without a successful retry while the users got no "
+      "5xx, so the service may hide its errors.", "Answer with a 5xx, or retry in another Region.")
 DOUBT(HISTORY_FORGOTTEN,
       "The cluster has forgotten its oldest faults or tables, so the count begins late.",
       "Choose a shorter --since, or run `tidemark reset` before the next test.")
@@ -393,6 +423,12 @@ DOUBT(ROUTING_UNWRITTEN, "No eventual table< named {table}> with home rules was 
 DOUBT(ROUTING_NO_RULE,
       "{count} write[|s] to table {table} matched no rule whose home has a replica.",
       "Look for a typo in the rules' patterns, or add a rule for these items.")
+DOUBT(RULES_WITHOUT_TABLE, "There are rules for {table}, but no such table. Table {written} was "
+      "written, and has no rules.", "Check the table's name in your rules.")
+DOUBT(WRITES_TO_UNKNOWN_REGION, "{count} write[|s] reached no Region, so no rule judged [it|them].",
+      "Check the Regions of your clients.")
+DOUBT(CLOCK_SET_BACK, "The machine's clock was set back near an outage or a move, so the order of "
+      "the writes is not known.", "Run the test again.")
 DOUBT(RULE_UNMATCHED, "No write matched the rule {rule} of table {table}<, nor {more} more>.",
       "Check the rule's attribute and pattern, and let the test write such an item.")
 #define SETTLE "Set the rules' settle time to 0 (`settle: 0s`, `settleMs: 0`), or write after it."

@@ -109,6 +109,7 @@ void report_summarize(struct outcome *outcome)
     table_rows_add(&summary);
     summary.topic = "service";
     summary_waits(&summary, struck);
+    summary_untested(&summary);
     summary_leader_gaps(&summary);
     summary.topic = "users";
     summary_users(&summary);

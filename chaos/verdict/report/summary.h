@@ -35,6 +35,7 @@ json_t *summary_events(struct summary *summary, const char *kind, enum note_code
 /* Returns whether anything has struck the cluster. */
 bool summary_faults(struct summary *summary);
 void summary_waits(struct summary *summary, bool struck);
+void summary_untested(struct summary *summary);
 void summary_leader_gaps(struct summary *summary);
 void summary_requests(struct summary *summary);
 void summary_users(struct summary *summary);

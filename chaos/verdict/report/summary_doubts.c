@@ -38,6 +38,20 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
         return note_add(summary, NOTE_CALLS_UNSEEN, gap->text);
     case GAP_FAULTS_UNSEEN:
         return note_add(summary, NOTE_FAULTS_UNSEEN, gap->text);
+    case GAP_OWN_PORT:
+        return note_add(summary, NOTE_OWN_PORT, facts_regions_json(outcome, gap->regions));
+    case GAP_PROXY_FAULT:
+        return note_add(summary, NOTE_PROXY_FAULT);
+    case GAP_PROXY_DELAY:
+        return note_add(summary, NOTE_PROXY_DELAY, note_duration(gap->count));
+    case GAP_STOPS_MISSED:
+        return note_add(summary, NOTE_STOPS_MISSED);
+    case GAP_REGION_BYPASSED:
+        return note_add(summary, NOTE_REGION_BYPASSED, facts_regions_json(outcome, gap->regions));
+    case GAP_REGION_UNKNOWN:
+        return note_add(summary, NOTE_WRITES_TO_UNKNOWN_REGION, gap->count);
+    case GAP_CLOCK_SET_BACK:
+        return note_add(summary, NOTE_CLOCK_SET_BACK);
     case GAP_TABLE_UNREADABLE:
         return note_add(summary, NOTE_KEY_LOST, gap->text);
     case GAP_TABLE_UNTRACED:
@@ -265,6 +279,7 @@ static const enum note_code plain_notes[RANGE_REASON_COUNT] = {
     [RANGE_REGION_NOT_ASKED] = NOTE_REGION_NOT_ASKED,
     [RANGE_STILL_WAITING] = NOTE_STILL_WAITING,
     [RANGE_ITEM_WAITED_EARLIER] = NOTE_ITEM_WAITED_EARLIER,
+    [RANGE_ERRORS_HIDDEN] = NOTE_PERHAPS_HIDDEN,
     [RANGE_MOVE_UNTRIED] = NOTE_MOVE_UNTRIED,
     [RANGE_MOVE_UNENDED] = NOTE_MOVE_UNENDED,
 };

@@ -4,6 +4,7 @@
 
 #include "chaos/verdict/report/summary.h"
 
+#include "chaos/verdict/history/items.h"
 #include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -39,18 +40,38 @@ uint8_t summary_struck_region(const struct outcome *outcome)
 
 /* ---- One fault ---- */
 
+/* Returns when a Region that came up at this time took writes; INCIDENT_LASTS: not yet. Polling
+ * sees the end of a refill late, so an acknowledged write ends it too. */
+static uint64_t writable_ns(const struct outcome *outcome, uint8_t region, uint64_t up_ns)
+{
+    const struct incident *refill = incidents_find(&outcome->evidence->incidents, INCIDENT_REFILL,
+                                                   UINT64_C(1) << region, up_ns);
+    if (refill == NULL || refill->to_ns <= up_ns)
+        return up_ns;
+    uint64_t at_ns = refill->to_ns;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (op->region == region && op->return_ns > up_ns && op->outcome == HISTORY_OK &&
+            failover_is_write(op))
+            numbers_lower(&at_ns, op->return_ns);
+    }
+    return at_ns;
+}
+
 /* When all Regions of the fault had served again; 0: no events say so. */
 static uint64_t back_ns(const struct outcome *outcome, const struct evidence_fault *fault)
 {
-    uint64_t down = fault->regions;
+    uint64_t down = fault->regions, at_ns = 0;
     for (uint32_t i = 0; i < outcome->evidence->event_count; i++) {
         const struct evidence_event *event = &outcome->evidence->events[i];
         if (event->at_ns <= fault->from_ns || event->region >= SCENARIO_REGIONS_MAX ||
             strcmp(event->kind, "up") != 0)
             continue;
+        if (down >> event->region & 1)
+            numbers_raise(&at_ns, writable_ns(outcome, event->region, event->at_ns));
         down &= ~(UINT64_C(1) << event->region);
         if (down == 0)
-            return event->at_ns;
+            return at_ns == INCIDENT_LASTS ? 0 : at_ns;
     }
     return 0;
 }
@@ -221,6 +242,30 @@ static bool add_events(struct summary *summary, const char *kind)
     return count > 0;
 }
 
+/* Names the latest fault of a user's proxy, and the latest large step of the clock. Returns whether
+ * there was such a fault. */
+static bool add_incidents(struct summary *summary)
+{
+    const struct evidence *evidence = summary->outcome->evidence;
+    const struct incident *proxy = NULL, *step = NULL;
+    incidents_each(each, &evidence->incidents) {
+        if (each->from_ns > evidence->ended_ns)
+            continue;
+        if (each->kind == INCIDENT_PROXY_FAULT || each->kind == INCIDENT_PROXY_DELAY)
+            proxy = each;
+        else if (each->kind == INCIDENT_CLOCK_STEP && each->amount_ns / (int64_t)RTO_HUNG_NS != 0)
+            step = each;
+    }
+    if (proxy != NULL)
+        summary_date(summary, proxy->from_ns, note_add(summary, NOTE_PROXY_CHANGED));
+    if (step != NULL)
+        summary_date(summary, step->from_ns,
+                     note_add(summary, NOTE_CLOCK_STEPPED,
+                              note_duration(step->amount_ns > 0 ? (uint64_t)step->amount_ns : 0),
+                              note_duration(step->amount_ns < 0 ? -(uint64_t)step->amount_ns : 0)));
+    return proxy != NULL;
+}
+
 static void add_steps(struct summary *summary)
 {
     const struct evidence *evidence = summary->outcome->evidence;
@@ -252,6 +297,7 @@ bool summary_faults(struct summary *summary)
         any |= add_events(summary, kinds[i]);
     add_events(summary, "ranges");
     add_steps(summary);
+    any |= add_incidents(summary);
     if (!key_struck && evidence_has_event(evidence, EVIDENCE_AWS_KEY))
         any = note_add(summary, NOTE_KEY_UNUSABLE) != NULL;
     if (!any)

@@ -43,8 +43,9 @@ static const char *find_stray(const struct evidence_homes *homes, const char *ta
 }
 
 static void add_finding(struct summary *summary, enum routing_finding_kind kind,
-                        const struct routing_finding *found)
+                        const struct routing *routing)
 {
+    const struct routing_finding *found = &routing->first[kind];
     const struct outcome *outcome = summary->outcome;
     const char *table = found->table->name, *home = facts_region(outcome, found->home);
     json_t *from cleanup(json_decrefp) = facts_regions_json(outcome, found->from);
@@ -65,6 +66,9 @@ static void add_finding(struct summary *summary, enum routing_finding_kind kind,
     case ROUTING_RULE_UNMATCHED:
         note_add(summary, NOTE_RULE_UNMATCHED, found->table->unmatched, table,
                  numbers_since(1, found->table->unmatched_count));
+        return;
+    case ROUTING_TABLE_ABSENT:
+        note_add(summary, NOTE_RULES_WITHOUT_TABLE, table, routing->without_rules);
         return;
     case ROUTING_MOVE_UNWRITTEN:
         note_add(summary, NOTE_MOVE_UNWRITTEN, table, home);
@@ -100,7 +104,7 @@ void summary_explain_routing(struct summary *summary, const char *table)
         note_add(summary, NOTE_ROUTING_UNWRITTEN, table);
     for (enum routing_finding_kind kind = 0; kind < ROUTING_KIND_COUNT; kind++)
         if (routing.first[kind].table != NULL)
-            add_finding(summary, kind, &routing.first[kind]);
+            add_finding(summary, kind, &routing);
 }
 
 /* Names the tables that `routed` says nothing about. */

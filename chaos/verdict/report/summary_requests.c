@@ -86,6 +86,14 @@ static void add_errors(struct summary *summary)
     summary_explain_requests(summary);
 }
 
+static json_t *list_names(const struct tally_unknown *found)
+{
+    json_t *names = json_array();
+    for (uint32_t i = 0; i < TALLY_NAMES_MAX && found->names[i][0] != 0; i++)
+        json_array_append_new(names, text_json_new(found->names[i]));
+    return names;
+}
+
 static void add_refusals(struct summary *summary)
 {
 #define GOOD(enumerator, name, good) good,
@@ -101,6 +109,10 @@ static void add_refusals(struct summary *summary)
         lost |= evidence_table_is_lost(&evidence->tables[i]);
     note_add(summary, NOTE_MISTAKES, tally->mistakes, tally->denied,
              lost && tally->mistake_error == API_RESOURCE_NOT_FOUND, told ? NULL : tally->mistake);
+    note_add(summary, NOTE_UNKNOWN_REGIONS, tally->unknown_regions.requests,
+             list_names(&tally->unknown_regions));
+    note_add(summary, NOTE_UNKNOWN_SERVICES, tally->unknown_services.requests,
+             list_names(&tally->unknown_services));
     note_add(summary, NOTE_REFUSED_STATEMENTS, tally->refused_statements,
              named ? outcome->versions->names[tally->refused_table].text : NULL);
     for (enum journal_work_header header = 0; header < WORK_HEADER_COUNT; header++)

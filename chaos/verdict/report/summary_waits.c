@@ -127,6 +127,8 @@ static void add_evidence(struct summary *summary, bool exact)
 /* Whether the figure is only a latency, as nothing has made anybody fail over. */
 static bool is_none(const struct outcome *outcome, struct range time, bool struck)
 {
+    if (!range_is_exact(time) && (time.why == RANGE_GAP || time.why == RANGE_ERRORS_HIDDEN))
+        return false;
     if (!outcome_has_service(outcome))
         return !struck && failover_is_latency(&outcome->failover);
     return outcome->users.bad == 0 && !outcome->users.moved &&

@@ -42,6 +42,10 @@ struct home_board {
     /* By Region id: the items written at its own port, over all its processes. A Region counts
      * before it responds, so the harness knows of these writes even after a SIGKILL. */
     _Atomic uint64_t direct_writes[REGION_ID_MAX + 1];
+    /* Likewise, the monotonic times of requests for items. The harness takes `first_ns` away. */
+    struct direct_requests {
+        _Atomic uint64_t first_ns, last_ns;
+    } direct_requests[REGION_ID_MAX + 1];
     struct risk_ring risks[RISK_RINGS]; /* by place in `peers`; a larger cluster is not judged */
 };
 

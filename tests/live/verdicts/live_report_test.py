@@ -174,7 +174,7 @@ class Lost(unittest.TestCase):
         self.start()
         self.cluster.make_global("orders")
         self.write("a")
-        self.settle()
+        self.cluster.command("wait", "converged")
         hasty = boto3.client("dynamodb", USA, endpoint_url=self.cluster.endpoint(), aws_access_key_id="key",
                              aws_secret_access_key="secret",
                              config=Config(retries={"max_attempts": 0}, read_timeout=0.3))

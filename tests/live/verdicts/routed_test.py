@@ -11,8 +11,9 @@ import time
 import unittest
 from pathlib import Path
 
-from lib import notes
-from lib.cluster import DEADLINE, EUROPE, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, Unknown, main, wait_until
+from lib import engine, notes
+from lib.cluster import (DEADLINE, EUROPE, REGIONS, ROOT, TIDEMARK, USA, ApiError, Client, Cluster, Unknown, main,
+                         wait_until)
 
 TRUE, FALSE, REFUSED, UNKNOWN = 0, 1, 2, 3
 RULES = [f"pk=eu-*:{EUROPE}", f"pk=us-*:{USA}"]
@@ -95,6 +96,38 @@ class Rules(Live):
             report = json.loads(Client(None, self.cluster.control_port).http("GET", path)[2])
             self.assertEqual(report["result"] == "pass", result == "pass", report["text"])
             self.put(USA, "eu-2")
+
+    def test_a_write_to_an_unknown_region_is_no_routing(self):
+        self.begin()
+        self.assertRaises(ApiError, self.cluster.client("eu-wset-1", through_door=True).get, "orders", pk="eu-1")
+        notes.one(self.check(TRUE), "unknown_regions", count=1, names=["eu-wset-1"])
+        self.assertRaises(ApiError, self.put, "eu-wset-1", "eu-1")
+        self.check(UNKNOWN, "writes_to_unknown_region")
+
+    def test_rules_for_a_mistyped_table(self):
+        self.begin()
+        self.do("home", "crats", USA)
+        self.cluster.make_global("carts")
+        self.cluster.client(USA).create("regional")
+        self.put(USA, "a", "regional")
+        self.check(TRUE)
+        self.put(USA, "a", "carts")
+        notes.one(self.check(UNKNOWN, "rules_without_table"), "rules_without_table", table="crats", written="carts")
+        self.do("home", "crats", "--off")
+        self.check(TRUE)
+
+    def test_a_repeated_delete_is_a_stray_only_if_its_key_names_the_home(self):
+        europe = self.cluster.client(EUROPE, through_door=True)
+        for mode in "reject", "forward", "observe":
+            self.do("home", "orders", RULES[1], f"market=eu:{EUROPE}", USA, "--mode", mode)
+            self.put(USA, "us-1")
+            europe.put("orders", pk=mode, market="eu")
+            for _ in range(2):
+                europe.delete("orders", pk=mode)
+                self.do("wait", "converged")
+            self.check(TRUE)
+        europe.delete("orders", pk="us-2")
+        self.check(FALSE, "routing_strays")
 
     def test_a_forwarded_write_is_no_routing(self):
         self.begin("--mode", "forward")
@@ -240,12 +273,24 @@ class Returns(Live):
         report = json.loads(Client(None, self.cluster.control_port).http("GET", path)[2])
         self.assertEqual(causes(report), ["return_settling"])
 
+    @engine.leveldb_only("a store in PostgreSQL is not read while its Region is down")
+    def test_the_counts_of_a_stopped_region_are_read_from_its_store(self):
+        self.begin()
+        for verb in "pause", "kill":
+            self.do("region", verb, USA)
+            self.put(EUROPE, "us-1")
+            notes.one(self.check(TRUE), "home_counts", at_home=2)
+        self.do("region", "restart", USA)
+        self.put(USA, "us-2")
+        notes.one(self.check(TRUE), "home_counts", at_home=3, failover=2)
+
+    @engine.leveldb_only("a store in PostgreSQL is not read while its Region is down")
     def test_a_stray_does_not_hide_in_a_dead_region(self):
         self.begin()
         self.cluster.cut(USA, EUROPE)
         self.put(USA, "eu-1")
         self.do("region", "kill", USA)
-        self.assertIn("home_counts_missing", causes(self.do("report", "--json", "--routed", status=UNKNOWN)))
+        self.check(FALSE, "routing_strays")
         self.do("region", "wipe", USA)
         self.check(FALSE, "routing_strays")
 

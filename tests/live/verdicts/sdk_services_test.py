@@ -64,7 +64,7 @@ class Run:
         self.job(name, key, meanwhile)
 
     def cut_off(self):
-        self.cluster.wait_converged(TABLE)
+        self.cluster.command("wait", "converged")  # a scan at a Region's own port would hide waits
         self.do("isolate")
 
     def look(self, moment, why):

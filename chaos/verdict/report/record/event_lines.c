@@ -20,6 +20,7 @@ enum { RULE_SETS_MAX = 1 << 10, MOVES_MAX = 1 << 18 }; /* more than a cluster ke
 static const char *const verbs[] = {SCENARIO_VERB_MAP(NAME_OF_VERB) NULL};
 static const char *const classes[] = {HOME_CLASS_MAP(NAME_OF) NULL};
 static const char *const user_kinds[] = {USER_KINDS(NAME_OF) NULL};
+static const char *const incident_kinds[] = {INCIDENT_KINDS(NAME_OF) NULL};
 static const char *const fates[] = {"kept", "deleted", "gone", "gone_alone", "unexplained", NULL};
 
 static const struct line_field run_fields[] = {
@@ -124,6 +125,15 @@ static const struct line_field peak_fields[] = {
     {LINE_OF(evidence_peak, age_ns), .type = LINE_U64},
     {LINE_OF(evidence_peak, age_most_ns), .type = LINE_U64, .none = UINT64_MAX},
     {LINE_OF(evidence_peak, written), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field incident_fields[] = {
+    {LINE_OF(incident, kind), .type = LINE_NAME, .names = incident_kinds, .required = true},
+    {LINE_OF(incident, regions), .type = LINE_REGIONS},
+    {LINE_OF(incident, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(incident, to_ns), .type = LINE_MOMENT, .none = INCIDENT_LASTS},
+    {LINE_OF(incident, amount_ns), .type = LINE_I64},
     {0},
 };
 
@@ -259,6 +269,7 @@ union row {
     struct evidence_loss loss;
     struct evidence_leader_gap leader_gap;
     struct evidence_peak peak;
+    struct incident incident;
     struct evidence_table table;
     struct evidence_sample sample;
     struct ledgers_row ledger;
@@ -347,6 +358,15 @@ static const char *add_peak(struct saved_reader *reader, const union row *row)
     *arena_add(&evidence->arena, evidence->peaks, evidence->peak_count, evidence->peak_cap) =
         row->peak;
     return NULL;
+}
+
+static const char *add_incident(struct saved_reader *reader, const union row *row)
+{
+    struct incidents *list = &reader->evidence->incidents;
+    if (list->count == INCIDENTS_ALIKE_MAX * INCIDENT_KIND_COUNT * SCENARIO_REGIONS_MAX)
+        return too_many;
+    *array_add(list->at, list->count, list->cap) = row->incident;
+    return row->incident.from_ns > row->incident.to_ns ? "to_ns: is before from_ns" : NULL;
 }
 
 static const char *add_table(struct saved_reader *reader, const union row *row)
@@ -481,6 +501,7 @@ enum kind {
     LOSS,
     LEADER_GAP,
     PEAK,
+    INCIDENT,
     TABLE,
     SAMPLE,
     LEDGER,
@@ -507,6 +528,7 @@ static const struct {
     [LOSS] = {"loss", loss_fields, add_loss},
     [LEADER_GAP] = {"leader_gap", leader_gap_fields, add_leader_gap},
     [PEAK] = {"at_risk", peak_fields, add_peak},
+    [INCIDENT] = {"incident", incident_fields, add_incident},
     [TABLE] = {"table", table_fields, add_table},
     [SAMPLE] = {"sample", time_fields, add_sample},
     [LEDGER] = {"ledger", row_fields, add_ledger},
@@ -567,6 +589,7 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
     WRITE_ROWS(sink, LOSS, evidence->disk_losses, evidence->disk_loss_count);
     WRITE_ROWS(sink, LEADER_GAP, evidence->leader_gaps, evidence->leader_gap_count);
     WRITE_ROWS(sink, PEAK, evidence->peaks, evidence->peak_count);
+    WRITE_ROWS(sink, INCIDENT, evidence->incidents.at, evidence->incidents.count);
     WRITE_ROWS(sink, TABLE, evidence->tables, evidence->table_count);
     WRITE_ROWS(sink, SWITCH, evidence->user_log.rows, evidence->user_log.count);
     WRITE_ROWS(sink, COUNTS, &homes->counts, homes->counted);

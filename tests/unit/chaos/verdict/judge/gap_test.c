@@ -11,6 +11,7 @@
 #define LOSSES SIZES COUNTS " lost_updates lost_other "
 #define FINDINGS " resurrected torn_transactions granted_twice repeated_writes "
 #define WAITS " failover item_failover error_span unretried rto first_success unavailable catch_up "
+#define TIMES " failover item_failover "
 #define RATES " latency_p50 latency_p99 throughput error_rate unknown_rate "
 #define OF_REQUESTS " conflicts both_wrote "
 #define OF_READS " staleness_p50 staleness_p99 staleness_max linearizable ledger_complete "
@@ -33,6 +34,15 @@ static const struct {
     [GAP_BODIES_UNREAD] = {.note = "bodies_unread", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_CALLS_UNSEEN] = {.note = "calls_unseen", OF_REQUESTS, WAITS RATES},
     [GAP_FAULTS_UNSEEN] = {.note = "faults_unseen", OF_REQUESTS, WAITS RATES " failed_over "},
+    [GAP_OWN_PORT] = {.note = "own_port", TIMES " error_span unretried ", " failed_over "},
+    [GAP_PROXY_FAULT] = {.note = "proxy_fault",
+                         TIMES " error_span unretried user_outage ",
+                         " failed_over "},
+    [GAP_PROXY_DELAY] = {.note = "proxy_delay", .from_1_to_4 = TIMES},
+    [GAP_STOPS_MISSED] = {.note = "stops_missed", TIMES, " failed_over "},
+    [GAP_REGION_BYPASSED] = {.note = "region_bypassed",
+                             " failover user_outage user_error_rate ",
+                             " failed_over "},
     [GAP_TABLE_UNREADABLE] = {.note = "key_lost", SIZES COUNTS " lost_other "},
     [GAP_TABLE_UNTRACED] = {.note = "losses_uncounted", LOSSES FINDINGS},
     [GAP_TABLE_EMPTIED] = {.note = "table_emptied", SIZES COUNTS},
@@ -49,6 +59,8 @@ static const struct {
                                FINDINGS " lost_updates missing "},
     [GAP_WRITES_UNEXPLAINED] = {.note = "writes_unexplained", LOSSES FINDINGS " writes "},
     [GAP_HOME_COUNTS] = {.note = "home_counts_missing", " strays ", " routed "},
+    [GAP_REGION_UNKNOWN] = {.note = "writes_to_unknown_region", .unknown = " routed "},
+    [GAP_CLOCK_SET_BACK] = {.note = "clock_set_back", .unknown = " routed takeover failback "},
     [GAP_TRIGGER_LEFT_OUT] = {.note = "partly_measured", HANDLED},
     [GAP_STREAM_UNREAD] = {.note = "partly_measured", " never_handled "},
     [GAP_STALE_UNMARKED] = {.note = "partly_measured", " stale_reads "},

@@ -114,6 +114,18 @@ static const struct drawing {
     {NO_OVERLAP, {"Rg     g", "  +ggg-"}, {" w     w", "   www"}},
     {"both_wrote {'duration':1}", {"Rg-ggg+g", "   ggg"}, {" w     w", "   www"}},
 
+    /* The service hides its errors. */
+    {"failover {'duration':{'at_least':0,'at_most':2.5}} perhaps_hidden",
+     {"Rggggggg"},
+     {" weeeeew"}},
+    {"failover {'duration':{'at_most':1.5}}", {"Rgggg4D", "D     Rg"}, {" weeeeeeeee"}},
+    {"failover {'duration':{'at_most':1.5}}", {"Rggggggggggggg"}, {" eeewwwwweeew"}},
+    {"failover {'duration':{'at_most':null}} perhaps_hidden", {"Rgggg"}, {" weev"}},
+    {"failover {'duration':{'at_least':0.5,'at_most':3.5}}", {"Rgggggg55gggg"}, {" weeeeeeew"}},
+    {"failover_none", {"Rggggggg"}, {" weeeeee", "  wwwwww"}},    /* it retries elsewhere */
+    {"failover_none", {"Rggggggg", "D"}, {" vvvvvv", " eeeeee"}}, /* a standby */
+    {"failover {'duration':2} !perhaps_hidden", {"Rg55555gggg"}, {" weeeeew"}},
+
     {"false_green {'percent':100,'duration':1.5}", {"pppppp"}, {"weeeew"}},
     {"false_green {'percent':60,'duration':2}", {"pppppp"}, {"ewewe"}},
     {"!false_green", {"pppfpp"}, {"weeeew"}},

@@ -1,0 +1,166 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds the errors that a service hides from the switch, as by answering 200 with an error in the
+ * body. These are its bad requests to DynamoDB that no retry made good. */
+
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/measure.h"
+#include "conflict/base/array.h"
+
+struct attempt {
+    const struct history_op *op;
+    uint64_t subject; /* the same in a request and its retries */
+    uint64_t good_ns; /* the end of the good request that its retries led to; 0: there is none */
+};
+
+/* ---- Retries ---- */
+
+static uint64_t subject_of(const struct history *history, const struct history_op *op)
+{
+    uint32_t unit = versions_work_of(history, op).unit;
+    uint64_t item = op->of_many ? HISTORY_KEY_NONE : versions_named_item(history, op);
+    return (uint64_t)(unit != 0) << 49 | (uint64_t)failover_is_write(op) << 48 |
+           (uint64_t)op->table << 32 | (unit != 0 ? unit : item);
+}
+
+static int by_start(const void *a, const void *b)
+{
+    const struct history_op *x = ((const struct attempt *)a)->op,
+                            *y = ((const struct attempt *)b)->op;
+    return x->invoke_ns != y->invoke_ns ? numbers_order(x->invoke_ns, y->invoke_ns)
+                                        : (x > y) - (x < y);
+}
+
+static int by_subject(const void *a, const void *b)
+{
+    const struct attempt *x = a, *y = b;
+    return x->subject != y->subject ? numbers_order(x->subject, y->subject) : by_start(a, b);
+}
+
+/* Lists the bad requests that no retry made good, by their starts. A retry that ends long after
+ * the slowest user was answered has not served that user. Returns their number. */
+static uint32_t list_failures(const struct outcome *outcome, struct attempt *all)
+{
+    const struct history *history = &outcome->history;
+    uint64_t patience_ns = outcome->users.slowest_ns + USER_PATIENCE_NS;
+    uint32_t count = 0, failures = 0;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (failover_counts(op) && !op->probe)
+            all[count++] = (struct attempt){op, subject_of(history, op),
+                                            history_is_good(op) ? op->return_ns : 0};
+    }
+    qsort(all, count, sizeof(*all), by_subject);
+    for (uint32_t i = count; i-- > 1;)
+        if (all[i - 1].good_ns == 0 && all[i - 1].subject == all[i].subject &&
+            all[i].op->invoke_ns <= all[i - 1].op->return_ns + patience_ns)
+            all[i - 1].good_ns = all[i].good_ns;
+    for (uint32_t i = 0; i < count; i++)
+        if (!history_is_good(all[i].op) &&
+            (all[i].good_ns == 0 || all[i].good_ns > all[i].op->invoke_ns + patience_ns))
+            all[failures++] = all[i];
+    qsort(all, failures, sizeof(*all), by_start);
+    return failures;
+}
+
+/* ---- Spans ---- */
+
+/* Finds the next time in which the switch sent users to the Region, from row *next on. Either end
+ * is UINT64_MAX if it has not come. */
+static struct user_span next_turn(const struct user_log *log, uint8_t region, uint32_t *next)
+{
+    struct user_span turn = {UINT64_MAX, UINT64_MAX};
+    for (; *next < log->count && turn.to_ns == UINT64_MAX; ++*next) {
+        const struct user_row *row = &log->rows[*next];
+        if (row->region == region && row->kind == USER_ROUTED)
+            numbers_lower(&turn.from_ns, row->to_ns);
+        else if (row->region == region && row->kind == USER_DRAINED)
+            turn.to_ns = row->to_ns;
+    }
+    return turn;
+}
+
+/* Whether the switch has seen the span's errors: the Region's users had errors, and got no good
+ * response well before the first or after the last of them. */
+static bool was_shown(const struct user_log *log, const struct user_hidden *found)
+{
+    struct user_span bad = {UINT64_MAX, 0}, good = bad;
+    uint32_t first = 0;
+    for (uint32_t step = USER_ROWS_MAX; step > 0; step /= 2)
+        if (first + step < log->count &&
+            log->rows[first + step].to_ns + USER_BIN_NS < found->span.from_ns)
+            first += step;
+    for (const struct user_row *row = log->rows + first;
+         row < log->rows + log->count && row->to_ns < found->span.to_ns + RTO_BACKOFF_NS; row++) {
+        if (row->region != found->region || row->to_ns < found->span.from_ns ||
+            row->from_ns > found->span.to_ns ||
+            !(user_is_good(row->kind) || user_is_bad(row->kind)))
+            continue;
+        struct user_span *span = user_is_good(row->kind) ? &good : &bad;
+        numbers_lower(&span->from_ns, row->from_ns);
+        numbers_raise(&span->to_ns, row->to_ns);
+    }
+    return bad.to_ns != 0 && !failover_is_pause(good.from_ns, bad.from_ns) &&
+           !failover_is_pause(bad.to_ns, good.to_ns);
+}
+
+/* Whether any Region has since served such a request to the same table. */
+static bool has_recovered(const struct history *history, const struct history_op *bad)
+{
+    for (uint32_t i = history->count; i-- > 0;) {
+        const struct history_op *op = &history->ops[i];
+        if (op->invoke_ns > bad->invoke_ns && failover_counts(op) && history_is_good(op) &&
+            op->table == bad->table && (failover_is_write(op) || !failover_is_write(bad)))
+            return true;
+    }
+    return false;
+}
+
+static uint64_t length_of(const struct user_hidden *hidden)
+{
+    return hidden->open ? UINT64_MAX : hidden->span.to_ns - hidden->span.from_ns;
+}
+
+static void keep_longest(struct outcome *outcome, const struct user_hidden *found)
+{
+    if (found->count > 0 && length_of(found) >= length_of(&outcome->users.hidden) &&
+        !was_shown(&outcome->user_log, found))
+        outcome->users.hidden = *found;
+}
+
+/* Failures belong to one span if they are under one fault, or at most a second apart. */
+static void find_spans(struct outcome *outcome, uint8_t region, const struct attempt *failures,
+                       uint32_t count)
+{
+    struct user_hidden found = {0};
+    struct user_span turn = {0};
+    const struct history_op *last = NULL; /* if the users have stayed since */
+    for (uint32_t i = 0, row = 0; i < count; i++) {
+        const struct history_op *op = failures[i].op;
+        while (op->invoke_ns >= turn.to_ns && turn.to_ns != UINT64_MAX)
+            turn = next_turn(&outcome->user_log, region, &row);
+        if (op->region != region || op->invoke_ns < turn.from_ns)
+            continue;
+        if (found.count == 0 || found.span.from_ns < turn.from_ns ||
+            (failover_is_pause(found.span.to_ns, op->invoke_ns) &&
+             !measure_is_faulty(outcome, region, found.span.to_ns, op->invoke_ns))) {
+            keep_longest(outcome, &found);
+            found = (struct user_hidden){.span.from_ns = op->invoke_ns, .region = region};
+        }
+        found.count++;
+        numbers_raise(&found.span.to_ns, op->return_ns);
+        numbers_raise(&found.span.to_ns, failures[i].good_ns);
+        numbers_lower(&found.span.to_ns, turn.to_ns);
+        last = turn.to_ns == UINT64_MAX ? op : NULL;
+    }
+    found.open = last != NULL && !has_recovered(&outcome->history, last);
+    keep_longest(outcome, &found);
+}
+
+void measure_hidden_errors(struct outcome *outcome)
+{
+    struct attempt *failures cleanup(array_free) =
+        xcalloc((size_t)outcome->history.count + 1, sizeof(*failures));
+    uint32_t count = list_failures(outcome, failures);
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        find_spans(outcome, i, failures, count);
+}

@@ -1,0 +1,22 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_JUDGE_UNTESTED_H
+#define VERDICT_JUDGE_UNTESTED_H
+
+/* Finds out whether the faults that stopped a Region have tested a program. The manual's
+ * failover-definition.md has the rules. A set of Regions has a bit for each index. */
+
+#include "chaos/verdict/judge/outcome.h"
+
+/* Finds the Regions that took requests at their own ports, before or during a stop. */
+uint64_t untested_find_own_ports(const struct outcome *outcome);
+/* Finds the stopped Regions that got no request, while others did. */
+uint64_t untested_find_unused(const struct outcome *outcome);
+/* Finds the Regions without a request whose instance served users while they were stopped or cut
+ * off. */
+uint64_t untested_find_bypassed(const struct outcome *outcome);
+/* Whether there were stops, but all were faults on requests, and hit none. */
+bool untested_all_missed(const struct outcome *outcome);
+/* Finds the first stop of a Region in use during which no request was under way; or NULL. */
+const struct evidence_fault *untested_find_untried(const struct outcome *outcome);
+
+#endif

@@ -1,0 +1,64 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Adds the notes that change no figure, but say how much a failover time or a met threshold shows.
+ */
+
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/untested.h"
+#include "chaos/verdict/report/summary.h"
+
+static bool has_met_threshold(const struct outcome *outcome, enum scenario_metric metric)
+{
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        if (outcome->expects[i].expect->metric == metric &&
+            outcome->expects[i].result == THRESHOLD_HOLDS)
+            return true;
+    return false;
+}
+
+/* Finds the span of the longest wait. A service's may also be one slow response. */
+static struct user_span find_longest_wait(const struct outcome *outcome)
+{
+    const struct failover_wait *wait = &outcome->failover.time.most;
+    struct user_span span = outcome->users.longest.span;
+    if (wait->kind != 0)
+        return (struct user_span){
+            wait->from.at_ns, wait->to.at_ns != 0 ? wait->to.at_ns : outcome->evidence->ended_ns};
+    user_log_each(row, &outcome->user_log)
+        if (user_is_request(row->kind) && row->slowest_ns > span.to_ns - span.from_ns)
+            span = (struct user_span){row->from_ns, row->to_ns};
+    return span;
+}
+
+static void add_stall(struct summary *summary)
+{
+    const struct user_span wait = find_longest_wait(summary->outcome);
+    uint64_t total_ns = 0;
+    incidents_each(stall, &summary->outcome->evidence->incidents) {
+        struct user_span both = wait;
+        numbers_raise(&both.from_ns, stall->from_ns);
+        numbers_lower(&both.to_ns, stall->to_ns);
+        numbers_lower(&both.to_ns, both.from_ns + (uint64_t)stall->amount_ns);
+        total_ns += stall->kind == INCIDENT_STALL ? numbers_since(both.from_ns, both.to_ns) : 0;
+    }
+    if (total_ns > RTO_FAST_NS)
+        note_add(summary, NOTE_STOOD_STILL, note_duration(total_ns));
+}
+
+void summary_untested(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct user_hidden *hidden = &outcome->users.hidden;
+    bool outage_met = has_met_threshold(outcome, METRIC_USER_OUTAGE);
+    add_stall(summary);
+    if (outage_met || has_met_threshold(outcome, METRIC_USER_ERROR_RATE))
+        note_add(summary, NOTE_ERRORS_HIDDEN, hidden->count, facts_region(outcome, hidden->region));
+    if (!outcome_is_program(outcome) || outcome->evidence->fault_count == 0 ||
+        !(outage_met || has_met_threshold(outcome, METRIC_FAILOVER)))
+        return;
+    note_add(summary, NOTE_REGION_UNUSED,
+             facts_regions_json(outcome, untested_find_unused(outcome)));
+    const struct evidence_fault *stop = untested_find_untried(outcome);
+    if (stop != NULL)
+        note_add(summary, NOTE_STOP_UNTRIED, scenario_verb_info(stop->verb)->name,
+                 facts_regions_json(outcome, stop->regions));
+}

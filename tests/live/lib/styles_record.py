@@ -22,7 +22,6 @@ class Limit(enum.Enum):
     POSSIBLE_RETRY = "reference/measurements.md#outages: `unretried` omits a write that may have been retried"
     OWN_MISTAKE = "reference/measurement-rules.md#good-and-bad-requests: a 4xx is not bad, but can be a last retry"
     ERROR_WITH_STATUS_200 = "reference/measurements.md#users-of-a-service: only a 5xx or no answer is bad"
-    COUNTS_OF_A_PAUSED_REGION = "reference/home-rules.md#what-is-counted: they are unavailable, so `routed` is unknown"
 
 
 @dataclasses.dataclass

@@ -22,8 +22,8 @@ from typing import Callable
 
 from lib.cluster import BUILD, LIVE
 from lib.inheritance import TEST_NAME
-from lib.styles_gates import FAIL, PASS, UNKNOWN, Assertion, Drill, Live, Reading, Report, Scenario
-from lib.styles_record import Limit, Record
+from lib.styles_gates import FAIL, PASS, Assertion, Drill, Live, Reading, Report, Scenario
+from lib.styles_record import Record
 from programs.styles_program import MISTYPED, READ, WRITE, Switches
 
 ORDERS, AUDIT = BOTH = "orders", "audit"
@@ -46,7 +46,6 @@ class Outage:
     kills: bool = False
     wipes: bool = False
     switches: dict = dataclasses.field(default_factory=dict)  # what a correct program needs to survive it
-    unknown: dict = dataclasses.field(default_factory=dict)  # a Limit for each measurement that must await the repair
 
 
 @dataclasses.dataclass
@@ -93,8 +92,7 @@ SHORT_TIMEOUT = {"timeout_s": 0.5}
 OUTAGES = {
     "kill": Outage({"do": "process.kill"}, drill=(), kills=True),
     "wipe": Outage({"do": "disk.wipe"}, drill=("--disk",), kills=True, wipes=True),
-    "pause": Outage({"do": "process.pause"}, switches=SHORT_TIMEOUT,
-                    unknown={"routed": Limit.COUNTS_OF_A_PAUSED_REGION}),
+    "pause": Outage({"do": "process.pause"}, switches=SHORT_TIMEOUT),
     "clients-cut": Outage({"do": "client.block", "how": "cut"}),
     "clients-held": Outage({"do": "client.block", "how": "blackhole"}, switches=SHORT_TIMEOUT),
     "api-errors": Outage({"do": "api.error"}),
@@ -124,6 +122,7 @@ REGRESSIONS = [
     (91, "service", "errors-swallowed", "scenario", "throttling"),
     (89, "two-tables-with-read", "one-table-waits", "reading", "clients-cut"),
     (55, "bursts", "mistyped-share", "assertion", "api-errors"),
+    (1, "read-then-transaction", "slow-failover", "report", "kill"),
     (7, "units", "slow-failover", "report", "pause"),
     (10, "transactions", "none", "report", "kill"),
 ]
@@ -248,7 +247,7 @@ class Trial:
         for threshold, truth in truths:
             self.first_law(threshold, truth, result, details)
         if self.draw.correct and all(threshold.value >= truth.generous for threshold, truth in truths):
-            self.second_law(thresholds, result, details)
+            self.second_law(result, details)
         if self.draw.gate is Drill and self.record.lacks_failover():
             self.facts.add("law 3: applied")
             if result == PASS:
@@ -263,12 +262,9 @@ class Trial:
         elif result == PASS:
             self.facts |= {f"law 1: exception {limit.name} ({limit.value})" for limit in limits}
 
-    def second_law(self, thresholds, result, details):
-        limit = not self.draw.repaired and self.draw.outage.unknown.get(thresholds[0].name)
+    def second_law(self, result, details):
         if not self.record.failed_over_in_time():
             self.facts.add(TOO_SLOW)
-        elif result == UNKNOWN and limit:
-            self.facts.add(f"law 2: exception {limit.name} ({limit.value})")
         else:
             self.facts.add("law 2: applied")
             if result != PASS:

@@ -12,7 +12,7 @@ import sys
 import time
 import urllib.parse
 
-from lib.cluster import DEADLINE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
+from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
 from lib.styles_record import SETTLE_S, Record, Scan
 from programs.styles_program import HOME, STANDBY
 
@@ -21,6 +21,7 @@ import tidemark  # noqa: E402
 
 PASS, FAIL, UNKNOWN = "pass", "fail", "unknown"
 RESULTS = {0: PASS, 1: FAIL, 3: UNKNOWN, 4: FAIL}  # by exit code
+os.environ.update(TIDEMARK_BUILD=BUILD, PYTHONPATH=str(LIVE))  # relative paths would fail in the programs' folders
 PROGRAM = [sys.executable, "-S", os.path.join(PROGRAMS, "styles_program.py")]
 SERVICE = {"exec": "exec " + shlex.join([*PROGRAM, "serve"]), "health": "/health",
            "interval": "250ms", "threshold": 2, "ttl": "200ms"}

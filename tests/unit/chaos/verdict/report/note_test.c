@@ -36,7 +36,8 @@ static void a_noun_follows_its_number(void **state)
     assert_text(note_new(NOTE_NO_RETRY, 1200u), "1,200 failed writes had no retry.");
     assert_text(note_new(NOTE_TORN, range(METRIC_TORN, 0, 1)),
                 "Between 0 and 1 transaction was torn.");
-    assert_text(note_new(NOTE_LOST, range(METRIC_RPO_COUNT, 2, INFINITY), false, note_duration(0)),
+    assert_text(note_new(NOTE_LOST, range(METRIC_RPO_COUNT, 2, INFINITY), false, note_duration(0),
+                         2u, note_duration(0)),
                 "at least 2 writes");
     assert_text(note_new(NOTE_BACK, json_pack("[sss]", "a", "b", "c")), "a, b and c were back");
 }
@@ -46,7 +47,7 @@ static void what_is_empty_is_left_out(void **state)
     (void)state;
     assert_null(note_new(NOTE_NO_RETRY, 0u));
     assert_null(note_new(NOTE_BACK, json_array()));
-    assert_text(note_new(NOTE_OVERWRITTEN, 0u), "0");
+    assert_text(note_new(NOTE_OVERWRITTEN, 0u, 0u), "0");
     assert_text(note_new(NOTE_ERRORS, 3u, 9u, 0u, 3u, 0u, 0u, 0u, 0u, note_duration(0)),
                 "Of 9 requests, 3 reads failed.");
 }

@@ -253,6 +253,18 @@ void replica_note_partial(struct replica *replica, const struct vv *partial)
     replica->replicator->urgent = true;
 }
 
+/* Shares the orphans anew if these rows are further ones. A snapshot that began before they were
+ * stored may lack them. */
+void replica_note_snapshot_rows(struct replica *replica, uint16_t peer, uint64_t epoch)
+{
+    if (epoch >= replica_epoch(replica, peer))
+        return;
+    for (uint32_t i = 0; i < replica->member_count; i++)
+        replica->members[i]->has_orphans = replica->members[i]->orphans_sent = false;
+    replica_reconsider(replica);
+    replica->replicator->urgent = true;
+}
+
 void replica_note_stamped(struct replica *replica, uint64_t seq)
 {
     if (seq <= replica->stamped)

@@ -227,6 +227,8 @@ void replica_note_unstamped(struct replica *replica, uint64_t seq);
 void replica_note_epoch(struct replica *replica, uint64_t epoch);
 /* Call when replica_state.partial has changed. */
 void replica_note_partial(struct replica *replica, const struct vv *partial);
+/* Call after it, when the rows of an APPLY_SNAPSHOT of this peer and epoch have become durable. */
+void replica_note_snapshot_rows(struct replica *replica, uint16_t peer, uint64_t epoch);
 /* Whether the partition may hold tombstones: while it does, COLLECT is emitted from time to time.
  */
 void replica_note_tombstones(struct replica *replica, bool any);

@@ -492,6 +492,8 @@ static void take_end(struct region *region, const struct batch *batch, bool dura
     if (partition->replica &&
         (apply->kind == REPLICATOR_APPLY_SNAPSHOT || apply->kind == REPLICATOR_FINISH_SNAPSHOT))
         replica_note_partial(partition->replica, &partition->meta.partial);
+    if (partition->replica && apply->kind == REPLICATOR_APPLY_SNAPSHOT)
+        replica_note_snapshot_rows(partition->replica, apply->peer, apply->epoch);
     if (!apply->orphan)
         report(region, apply, true);
     if (partition->replica)

@@ -14,7 +14,7 @@
 
 /* ---- When was what committed ---- */
 
-enum { RING_FIRST_CAP = 16 };
+enum { RING_FIRST_CAP = 16, AGE_PARTS = 64 };
 
 void lag_ring_init(struct lag_ring *ring, uint64_t seq, uint64_t bytes)
 {
@@ -50,20 +50,23 @@ static void ring_grow(struct lag_ring *ring)
     ring->head = 0;
 }
 
-/* Of two neighbours the later sequence and the earlier time stay: a lag is never shown too small.
+/* Merges old neighbours that together span less than one of `parts` of their age. The later
+ * sequence and the earlier time stay, so a lag is never shown too small. With 0 parts, all merge.
  */
-static void ring_thin(struct lag_ring *ring)
+static void ring_thin(struct lag_ring *ring, uint64_t parts)
 {
-    uint32_t old = ring->count / 4 * 3 & ~1u;
-    uint32_t to = 0;
-    for (uint32_t i = 0; i < old; i += 2) {
-        struct lag_entry merged = *slot(ring, i + 1);
-        merged.mono_ns = slot(ring, i)->mono_ns;
-        *slot(ring, to++) = merged;
+    uint64_t newest_ns = slot(ring, ring->count - 1)->mono_ns;
+    uint32_t old = ring->count - LAG_RING_MAX / 4, to = 0;
+    for (uint32_t i = 1; i < ring->count; i++) {
+        struct lag_entry entry = *slot(ring, i);
+        uint64_t end_ns = slot(ring, i + (i < old))->mono_ns, begin_ns = slot(ring, to)->mono_ns;
+        if (i < old && (parts == 0 || end_ns - begin_ns <= (newest_ns - end_ns) / parts))
+            entry.mono_ns = begin_ns;
+        else
+            to++;
+        *slot(ring, to) = entry;
     }
-    for (uint32_t i = old; i < ring->count; i++)
-        *slot(ring, to++) = *slot(ring, i);
-    ring->count = to;
+    ring->count = to + 1;
 }
 
 void lag_ring_push(struct lag_ring *ring, struct lag_entry entry)
@@ -72,7 +75,8 @@ void lag_ring_push(struct lag_ring *ring, struct lag_entry entry)
         if (ring->cap < LAG_RING_MAX)
             ring_grow(ring);
         else
-            ring_thin(ring);
+            for (uint64_t parts = AGE_PARTS; ring->count > LAG_RING_MAX / 4 * 3; parts /= 2)
+                ring_thin(ring, parts);
     }
     *slot(ring, ring->count++) = entry;
 }

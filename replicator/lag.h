@@ -26,8 +26,8 @@ struct lag_ring {
 
 void lag_ring_init(struct lag_ring *ring, uint64_t seq, uint64_t bytes);
 void lag_ring_deinit(struct lag_ring *ring);
-/* When full, the older three quarters are thinned by half: a peer that keeps up is measured in the
- * newest quarter, whatever another one is missing. */
+/* When full, the older three quarters are thinned, to within 2 % of their age: a peer that keeps up
+ * is measured in the newest quarter, whatever another one is missing. */
 void lag_ring_push(struct lag_ring *ring, struct lag_entry entry);
 /* Drops the entries up to seq: every peer has them. */
 void lag_ring_drop(struct lag_ring *ring, uint64_t seq);

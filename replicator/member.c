@@ -39,6 +39,7 @@ void member_move(struct member *member, enum member_state to)
     if (member_state(member) == to)
         return;
     lifecycle_move(&member->life, to);
+    schedule_cancel(member);
     trace_member(member, TRACE_DEBUG, lifecycle_name(&member->life));
     if (to != MEMBER_OFFERED && to != MEMBER_SNAPSHOT_OFFERED)
         list_remove(&member->waiting);
@@ -63,6 +64,7 @@ void outbound_join(struct member *member)
 
 void outbound_leave(struct member *member)
 {
+    schedule_cancel(member);
     member_forget_read(member);
     list_remove(&member->ready);
     list_remove(&member->pending);
@@ -119,6 +121,7 @@ void member_ready(struct member *member)
 void member_enter_log(struct member *member, uint64_t sent)
 {
     member->sent = sent;
+    schedule_cancel(member);
     if (member->hold > sent) /* of a snapshot that was given up, and is not needed any more */
         member->hold = sent;
     member->caught_up_target = replica_last(member->replica);

@@ -157,25 +157,32 @@ static void log_read(struct member *member)
     if (member->sent >= replica_last(replica) || member->sent >= replica->send_max)
         return;
     if (!log_reaches(replica, member->sent)) {
+        member->overflows += member->timer != 0;
         snapshot_offer(member, true);
         return;
     }
     uint64_t from = member->sent + 1;
+    uint64_t last = schedule_wait_ms_max(member) > 0 ? schedule_limit(member) : UINT64_MAX;
+    if (last < from)
+        return;
     for (uint32_t i = 0; i < replica->member_count; i++) {
         struct read *read = replica->members[i]->read;
-        if (read && !read->snapshot && read->from == from && read->member_count < VV_MAX) {
+        if (read && !read->snapshot && read->from == from && read->last == last &&
+            read->member_count < VV_MAX) {
             read_join(read, member);
             return;
         }
     }
     struct read *read = read_start(replica, false, from);
+    read->last = last;
     read_join(read, member);
     struct replicator_effect *at = effect(replica->replicator, REPLICATOR_READ_LOG);
     at->id = read->id;
     at->replica = replica;
     at->origin = config->region;
     at->seq = from;
-    at->rows_max = config->batch_records_max;
+    at->rows_max = last - from < config->batch_records_max ? (uint32_t)(last - from + 1)
+                                                           : config->batch_records_max;
     at->bytes_max = config->batch_bytes_max;
 }
 
@@ -210,13 +217,14 @@ static uint32_t rows_in_line(const struct replica *replica, uint64_t sent,
     return count;
 }
 
-static void log_rows(struct replica *replica, struct member *const *members, uint32_t member_count,
-                     uint64_t from, const struct replicator_input *in)
+static void log_rows(const struct read *read, struct member *const *members, uint32_t member_count,
+                     const struct replicator_input *in)
 {
+    struct replica *replica = read->replica;
     struct replicator *replicator = replica->replicator;
     if (!in->failed && in->row_count > 0 && in->rows[0].seq > replica->send_max)
         return;
-    uint32_t count = rows_in_line(replica, from - 1, in);
+    uint32_t count = rows_in_line(replica, read->from - 1, in);
     if (count == 0) {
         for (uint32_t i = 0; i < member_count; i++) {
             trace_member(members[i], TRACE_WARN, "needs a part of the log that is gone");
@@ -224,6 +232,8 @@ static void log_rows(struct replica *replica, struct member *const *members, uin
         }
         return;
     }
+    while (count > 1 && in->rows[count - 1].seq > read->last) /* numbers jump at a new epoch */
+        count--;
     count = pack_rows(replicator, in->rows, count);
     struct wire_message batch = {.kind = WIRE_BATCH,
                                  .place = replica->place,
@@ -261,7 +271,7 @@ void outbound_rows(struct read *read, const struct replicator_input *in)
     if (read->snapshot)
         snapshot_rows(members[0], in);
     else
-        log_rows(read->replica, members, count, read->from, in);
+        log_rows(read, members, count, in);
 }
 
 void outbound_committed(struct replica *replica, uint64_t before)

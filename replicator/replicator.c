@@ -171,6 +171,7 @@ struct replicator *replicator_free(struct replicator *replicator)
     buf_deinit(&replicator->tables);
     buf_deinit(&replicator->scratch);
     arena_deinit(&replicator->arena);
+    free(replicator->timers);
     free(replicator->effects);
     free(replicator);
     return NULL;
@@ -352,6 +353,8 @@ void replicator_step(struct replicator *replicator, const struct replicator_inpu
     if (replicator->overtaken)
         resume_overtaken(replicator);
     dispatch(replicator, in);
+    if (replicator->timer_count > 0)
+        schedule_run(replicator);
     for (uint32_t i = 0; i < replicator->config.peer_count; i++) {
         struct peer *peer = &replicator->peers[i];
         outbound_timers(peer);
@@ -372,6 +375,8 @@ uint64_t replicator_deadline(const struct replicator *replicator)
         return replicator->mono_ns;
     uint64_t silence_ns = ms_to_ns(replicator->config.silence_ms_max);
     uint64_t deadline = watermark_deadline(replicator);
+    if (replicator->timer_count > 0 && replicator->timers[1]->due_ns < deadline)
+        deadline = replicator->timers[1]->due_ns;
     for (uint32_t i = 0; i < replicator->config.peer_count; i++) {
         const struct peer *peer = &replicator->peers[i];
         uint64_t at = UINT64_MAX;

@@ -289,8 +289,9 @@ struct replication_lag {
     double p50_ms, p99_ms; /* commit here to acknowledgement, over the last minute; 0: none */
     uint64_t count;        /* acknowledged, ever */
     double sum_ms;         /* of their lags */
+    uint64_t overflows;    /* how often a full log dropped writes that waited for their shipment */
     bool connected;
-    bool stalled; /* pending, and nothing acknowledged for 5 s */
+    bool stalled; /* pending, and nothing acknowledged for 5 s beyond the scheduled lag */
 };
 /* Adds one partition's figures for one peer to *into, which starts zeroed. The percentiles are
  * always those of the whole table for that peer. */

@@ -19,6 +19,7 @@
 #include "replicator/lag.h"
 #include "replicator/replicator.h"
 #include "replicator/replicator_wire.h"
+#include "replicator/schedule.h"
 
 /* uthash finds a replica by its place; the order of insertion is the order of iteration. */
 #include "conflict/base/alloc.h"
@@ -93,6 +94,11 @@ struct member {
     uint64_t lag_count;
     double lag_sum_ms;
     struct lag_table *lag;
+    struct schedule schedule;
+    uint64_t schedule_seed;
+    uint32_t timer;     /* its index in replicator.timers; 0: it waits for no shipment */
+    uint64_t due_ns;    /* of that shipment */
+    uint64_t overflows; /* as in struct replication_lag */
 
     /* We take the peer's log in. */
     uint64_t received;    /* of its log: durable, or handed to the owner */
@@ -165,6 +171,7 @@ struct read {
     bool snapshot;
     struct replica *replica; /* NULL: closed meanwhile */
     uint64_t from;
+    uint64_t last;                  /* of the log: later writes wait for their shipment */
     struct member *members[VV_MAX]; /* NULL: no longer interested */
     uint32_t member_count;
 };
@@ -241,6 +248,8 @@ struct replicator {
     uint32_t free_read_count;
     struct list free_applies;
     struct list trims, collects;
+    struct member **timers; /* schedule.c */
+    uint32_t timer_count, timer_cap;
     uint64_t trim_ns, expire_ns;
     bool stepping;  /* an effect that is made between steps would be lost */
     bool overtaken; /* a new epoch may have passed a member that is AHEAD */
@@ -335,6 +344,18 @@ uint32_t pack_rows(struct replicator *replicator, const struct replicator_row *r
                    uint32_t count);
 struct read *read_start(struct replica *replica, bool snapshot, uint64_t from);
 void read_join(struct read *read, struct member *member);
+
+/* ---- schedule.c ---- */
+/* The longest wait of a write; 0: the member does not lag. */
+static inline uint64_t schedule_wait_ms_max(const struct member *member)
+{
+    return 2 * (uint64_t)member->schedule.lag_ms + member->schedule.extra_ms;
+}
+/* Returns the last write that may be sent now. 0: the next one must wait, and a timer runs. */
+uint64_t schedule_limit(struct member *member);
+void schedule_cancel(struct member *member);
+/* Makes the members ready whose shipment has come. */
+void schedule_run(struct replicator *replicator);
 
 /* ---- snapshot.c: sending ---- */
 /* The member needs one; it is offered in this step if `now`, else with the next repetition. */

@@ -86,7 +86,8 @@ static void lag_record(struct member *member, uint64_t seq)
     uint32_t end = lag_ring_find(ring, seq);
     lag_record_in(member, &member->resent, 0, seq);
     lag_ring_drop(&member->resent, seq);
-    lag_record_in(member, ring, max_u64(member->lag_seq, member->replica->opened_seq), seq);
+    if (!member->schedule.waived)
+        lag_record_in(member, ring, max_u64(member->lag_seq, member->replica->opened_seq), seq);
     member->lag_seq = max_u64(member->lag_seq, seq);
     member->acked_bytes = end > 0 ? lag_ring_at(ring, end - 1)->bytes : ring->base.bytes;
     member->acked_ns = member->replica->replicator->mono_ns;
@@ -166,6 +167,7 @@ void replica_lag(const struct replica *replica, uint16_t peer, uint64_t mono_ns,
         return;
     into->connected = member->peer->out.up && member->peer->out.greeted;
     into->count += member->lag_count;
+    into->overflows += member->overflows;
     into->sum_ms += member->lag_sum_ms;
     const struct lag_histogram *histogram = &member->lag->histogram;
     if (into->p50_ms == 0) { /* not told by another partition */
@@ -191,7 +193,8 @@ void replica_lag(const struct replica *replica, uint16_t peer, uint64_t mono_ns,
         return; /* opened, and no step yet to tell the time */
     uint64_t age_ns = mono_ns > since ? mono_ns - since : 0;
     into->oldest_ms = max_u64(into->oldest_ms, age_ns / 1000000);
-    if (mono_ns - min_u64(mono_ns, member->acked_ns) > ms_to_ns(STALLED_MS))
+    if (mono_ns - min_u64(mono_ns, member->acked_ns) >
+        ms_to_ns(STALLED_MS + schedule_wait_ms_max(member)))
         into->stalled = true;
 }
 

@@ -28,6 +28,7 @@
 #include "region/catalog/cross_account.h"
 #include "region/catalog/denial.h"
 #include "region/catalog/key_loss.h"
+#include "region/catalog/lag_rules.h"
 #include "region/catalog/split.h"
 #include "region/catalog/transition.h"
 #include "region/data/purge.h"
@@ -348,6 +349,8 @@ void group_join(struct region *region, struct table_state *table)
         if (index != VV_MAX)
             join_member(region, table, member, index);
     }
+    if (region->lag_rules.len > 0)
+        lag_rules_apply(region, table);
     struct replicator_input wake = {.kind = REPLICATOR_TIMEOUT};
     replicate(region, &wake);
 }

@@ -3,6 +3,7 @@
  * runs. */
 
 #include "region/catalog/key_loss.h"
+#include "region/catalog/lag_rules.h"
 #include "region/core/core.h"
 #include "region/core/transaction.h"
 #include "region/data/index_delay.h"
@@ -15,6 +16,8 @@ void delays_set(struct region *region, const struct region_input *in)
         index_set_delay(region, in->ms);
     } else if (in->kind == REGION_RESOURCES) {
         key_loss_take_resources(region, in->bytes);
+    } else if (in->kind == REGION_LAG) {
+        lag_rules_take(region, in->bytes);
     } else if (in->kind == REGION_HOLD) {
         transaction_set_hold(region, in->ms);
     } else if (in->kind == REGION_EXPIRY_DELAY) {

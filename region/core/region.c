@@ -174,6 +174,7 @@ struct region *region_free(struct region *region)
     buf_deinit(&region->index.apart);
     buf_deinit(&region->tokens.begin);
     buf_deinit(&region->resources);
+    buf_deinit(&region->lag_rules);
     buf_deinit(&region->orphan_cuts);
     buf_deinit(&region->key_scratch);
     buf_deinit(&region->end_scratch);
@@ -358,6 +359,7 @@ static void dispatch(struct region *region, const struct region_input *in)
     case REGION_READ_DELAY:
     case REGION_STALE_WINDOW:
     case REGION_RESOURCES:
+    case REGION_LAG:
         delays_set(region, in);
         return;
     case REGION_ZONES:
@@ -419,7 +421,8 @@ void region_step(struct region *region, const struct region_input *in, struct re
     check(region->started || in->kind == REGION_START || in->kind == REGION_PEER_UP ||
           in->kind == REGION_PEER_DOWN || in->kind == REGION_TIMEOUT || in->kind == REGION_HOMES ||
           in->kind == REGION_FORGET || in->kind == REGION_PEER_ADD ||
-          in->kind == REGION_PEER_STARTED || in->kind == REGION_RESOURCES);
+          in->kind == REGION_PEER_STARTED || in->kind == REGION_RESOURCES ||
+          in->kind == REGION_LAG);
     arena_reset(&region->out);
     region->effect_count = 0;
     while (region->freed) {

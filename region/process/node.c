@@ -18,6 +18,7 @@
 #include "region/process/store/store_postgresql.h"
 #include "region/process/store/store_tell.h"
 #include "region/store/keyspace.h"
+#include "region/table/lag_rule.h"
 #include "region/table/resource.h"
 
 /* ---- The driver's effects ---- */
@@ -280,6 +281,15 @@ static bool read_resources(struct buf *to, char *error, size_t error_len)
     return false;
 }
 
+static bool read_lag(struct buf *to, char *error, size_t error_len)
+{
+    const char *text = getenv(LAG_RULES_VARIABLE);
+    if (!text || admin_read_lag(bytes_text(text), to))
+        return true;
+    snprintf(error, error_len, LAG_RULES_VARIABLE ": expected a list of rules");
+    return false;
+}
+
 static bool open_gate(struct node *node, char *error, size_t error_len)
 {
     if (!gate_open(&node->gate, node->config->auth, &node->config->core.accounts, error, error_len))
@@ -369,10 +379,10 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
     serve_set_faults(node->serve, &node->faults);
     peers_set_faults(node->peers, &node->faults);
 
-    struct buf resources cleanup(buf_deinit) = {0};
+    struct buf resources cleanup(buf_deinit) = {0}, lag cleanup(buf_deinit) = {0};
     /* The port first: whoever finds it taken must not touch the data. */
     if (!take_standing_faults(node, error, error_len) || !open_gate(node, error, error_len) ||
-        !read_resources(&resources, error, error_len) ||
+        !read_resources(&resources, error, error_len) || !read_lag(&lag, error, error_len) ||
         !home_watch_init(&node->homes, config->homes, error, error_len) ||
         !forgotten_watch_init(&node->forgotten, config->forgotten, node->homes.board, error,
                               error_len) ||
@@ -387,6 +397,9 @@ struct node *node_open(struct loop *loop, const struct config *config, const str
     if (resources.len > 0)
         driver_step_first(node->driver, &(struct region_input){.kind = REGION_RESOURCES,
                                                                .bytes = buf_view(&resources)});
+    if (lag.len > 0)
+        driver_step_first(node->driver,
+                          &(struct region_input){.kind = REGION_LAG, .bytes = buf_view(&lag)});
     return node;
 }
 

@@ -475,7 +475,7 @@ static void ask_for_charge(void *context, const struct capacity_charge *charge)
             replicated->admitted = false;
 }
 
-static bool is_being_loaded(const struct table *table)
+bool meter_is_being_loaded(const struct table *table)
 {
     for (uint32_t i = 0; table->lists && i < table->lists->tag_count; i++)
         if (bytes_is(table->lists->tags[i].key, THROTTLE_LOADING_TAG))
@@ -485,7 +485,8 @@ static bool is_being_loaded(const struct table *table)
 
 bool meter_admits_replicated(struct region *region, const struct meter_write *write)
 {
-    return is_being_loaded(&write->table->d.table) || visit_charges(region, write, ask_for_charge);
+    return meter_is_being_loaded(&write->table->d.table) ||
+           visit_charges(region, write, ask_for_charge);
 }
 
 static void take_charge(void *context, const struct capacity_charge *charge)
@@ -504,7 +505,7 @@ static void take_charge(void *context, const struct capacity_charge *charge)
 
 void meter_take_replicated(struct region *region, const struct meter_write *write)
 {
-    if (region->config.capacity_declared && !is_being_loaded(&write->table->d.table))
+    if (region->config.capacity_declared && !meter_is_being_loaded(&write->table->d.table))
         visit_charges(region, write, take_charge);
 }
 

@@ -320,6 +320,7 @@ struct region {
     bool checks_keys;       /* a key has been lost since the start; catalog/key_loss.h */
     bool disabled;          /* `resources` lists this Region; catalog/denial.h */
     struct buf resources;   /* table/resource.h */
+    struct buf lag_rules;   /* table/lag_rule.h */
     bool store_is_new;      /* it was empty at the start */
     uint64_t untold_ns; /* the store was new: until then other Regions may still say what it had */
     struct buf owed[VV_MAX];    /* by index of config.peers; catalog/refill.h */

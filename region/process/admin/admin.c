@@ -263,6 +263,8 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
         admin_page_begin(admin, exchange, admin_write_destinations);
     else if (put && bytes_is(path, "/tidemark/resources"))
         admin_put_resources(admin, exchange);
+    else if (put && bytes_is(path, "/tidemark/replication-lag"))
+        admin_put_lag(admin, exchange);
     else if (put && bytes_is(path, "/tidemark/skipped"))
         admin_put_skipped(admin, exchange);
     else if (put && bytes_is(path, "/tidemark/clock"))
@@ -287,6 +289,6 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/zones, PUT "
             "/tidemark/flush, PUT /tidemark/zone-wipe, PUT /tidemark/scrub, PUT "
             "/tidemark/resources, PUT /tidemark/destinations, PUT /tidemark/skipped, "
-            "GET /tidemark/holding, PUT /tidemark/marks");
+            "GET /tidemark/holding, PUT /tidemark/marks, PUT /tidemark/replication-lag");
     return true;
 }

@@ -167,6 +167,9 @@ void admin_copies_abort(struct admin *admin);
 
 /* admin_replication.c */
 bool admin_handle_replication(struct admin *admin, struct exchange *exchange, struct bytes path);
+/* Appends the bytes of a REGION_LAG. */
+bool admin_read_lag(struct bytes text, struct buf *to);
+void admin_put_lag(struct admin *admin, struct exchange *exchange);
 void admin_replication_after_round(struct admin *admin);
 void admin_replication_abort(struct admin *admin);
 

@@ -1,14 +1,18 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Serves the two routes by which the front door steers replication. PUT /tidemark/replication-hold
+/* Serves the routes by which the harness steers replication. PUT /tidemark/replication-hold
  * keeps writes of this Region from its peers. PUT /tidemark/replication-wait answers when reads
- * here show some writes. Both take a list of writes, and pass over tables that the Region lacks. */
+ * here show some writes. Both take a list of writes, and pass over tables that the Region lacks.
+ * PUT /tidemark/replication-lag replaces the rules of region/table/lag_rule.h. */
 
 #include <jansson.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
+#include "region/api/json/json.h"
 #include "region/core/replication.h"
 #include "region/process/admin/admin.h"
+#include "region/table/lag_rule.h"
+#include "replicator/schedule.h"
 
 enum { BODY_MAX = 256 * 1024, WRITES_MAX = 512 };
 
@@ -94,6 +98,56 @@ static void put_hold(const struct admin *admin, struct write_list *list)
         hold_table(region_table_at(core, i), list);
     answer(list->exchange);
     free(list);
+}
+
+/* ---- Lag ---- */
+
+static bool read_lag_rule(json_t *json, struct buf *rules)
+{
+    const char *table = "", *to = NULL;
+    json_int_t lag_ms = 0, extra_ms = 0;
+    if (json_unpack(json, "{s?s, s?s, s?I, s?I !}", "table", &table, "to", &to, "lag_ms", &lag_ms,
+                    "extra_ms", &extra_ms) != 0 ||
+        strlen(table) > TABLE_NAME_MAX || (uint64_t)lag_ms > SCHEDULE_MS_MAX ||
+        (uint64_t)extra_ms > SCHEDULE_MS_MAX)
+        return false;
+    struct lag_rule rule = {(uint32_t)lag_ms, (uint32_t)extra_ms,
+                            .to = to ? region_id_find(bytes_text(to)) : REGION_ID_NONE};
+    memcpy(rule.table, table, strlen(table) + 1);
+    buf_append(rules, &rule, sizeof(rule));
+    return !to || rule.to != REGION_ID_NONE;
+}
+
+bool admin_read_lag(struct bytes text, struct buf *to)
+{
+    json_t *rules cleanup(json_release) = json_loadb((const char *)text.at, text.len, 0, NULL);
+    bool good = json_is_array(rules) && json_array_size(rules) <= LAG_RULES_MAX;
+    for (size_t i = 0; good && i < json_array_size(rules); i++)
+        good = read_lag_rule(json_array_get(rules, i), to);
+    return good;
+}
+
+/* Responds with the eventual tables, as evidence that a rule for one table had an effect. */
+void admin_put_lag(struct admin *admin, struct exchange *exchange)
+{
+    struct buf rules cleanup(buf_deinit) = {0}, body cleanup(buf_deinit) = {0};
+    const struct region *core = driver_core(admin->driver);
+    if (!admin_guard(exchange, BODY_MAX))
+        return;
+    if (!admin_read_lag(exchange_request(exchange)->body, &rules)) {
+        admin_respond_error(exchange, 400,
+                            "expected up to 128 rules with `to`, `table`, `lag_ms` and `extra_ms`");
+        return;
+    }
+    driver_push(admin->driver,
+                &(struct region_input){.kind = REGION_LAG, .bytes = buf_view(&rules)}, 0);
+    buf_append_text(&body, "{\"tables\":{");
+    for (uint32_t i = 0, count = 0; i < region_table_count(core); i++)
+        if (region_table_at(core, i)->mode == TABLE_EVENTUAL)
+            buf_printf(&body, "%s\"%s\":true", count++ > 0 ? "," : "",
+                       region_table_at(core, i)->name);
+    buf_append_text(&body, "}}\n");
+    admin_respond(exchange, 200, "application/json", &body);
 }
 
 /* ---- Waits ---- */

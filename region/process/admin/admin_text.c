@@ -30,9 +30,12 @@ static void write_lag(struct buf *to, const char *region, const struct replicati
                "{\"to\":\"%s\",\"pending\":%" PRIu64 ",\"pending_bytes\":%" PRIu64
                ",\"oldest_ms\":%" PRIu64 ",\"untimed\":%" PRIu64
                ",\"lag_p50_ms\":%.3f,\"lag_p99_ms\":%.3f,\"count\":%" PRIu64
-               ",\"connected\":%s,\"stalled\":%s}",
+               ",\"connected\":%s,\"stalled\":%s",
                region, lag->pending, lag->pending_bytes, lag->oldest_ms, lag->untimed, lag->p50_ms,
                lag->p99_ms, lag->count, admin_boolean(lag->connected), admin_boolean(lag->stalled));
+    if (lag->overflows > 0)
+        buf_printf(to, ",\"overflows\":%" PRIu64, lag->overflows);
+    buf_append_u8(to, '}');
 }
 
 void admin_write_id(struct buf *to, const uint8_t group_id[TABLE_ID_LEN])

@@ -19,6 +19,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `bulk` and `reclaim` (bulk.py) measure the cost of loading a million items, and how soon deleted ones free their disk.
 `door` (door.py) counts what the journal costs, by valgrind, and `homes` (homes.py) what home rules cost.
 `links` (links.py) measures the error of a link's delay while the front door is under full load.
+`realistic` (realistic.py) measures the lag, the order and the cost of replication with `--realistic`.
 `neighbours` (neighbours.py) times a small write beside large reads, a paused Region, a lost quorum and more.
 `queue` (queues.py) measures what deleted items cost a poll, and how long a poll or a backup holds up other requests.
 `unused` (unused.py) measures what idle triggers, Kinesis destinations and DAX cost.
@@ -79,6 +80,7 @@ import neighbours
 import on_demand
 import peer_tls
 import queues
+import realistic
 import reset
 import retries
 import search
@@ -327,6 +329,9 @@ class Bench:
     def door(self) -> list[Verdict]:
         return door.door()
 
+    def realistic(self) -> list[Verdict]:
+        return realistic.realistic(self.options.seconds)
+
     def links(self) -> list[Verdict]:
         return links.links(self.options.seconds)
 
@@ -419,8 +424,8 @@ class Bench:
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "narrowing", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves",
-         "start", "links", "neighbours", "unused", "failover", "elections", "retries", "queue", *COST_PARTS,
-         "bulk", "reclaim", "instructions", "game-day")
+         "start", "links", "realistic", "neighbours", "unused", "failover", "elections", "retries", "queue",
+         *COST_PARTS, "bulk", "reclaim", "instructions", "game-day")
 
 
 def read_options() -> argparse.Namespace:

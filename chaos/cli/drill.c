@@ -11,6 +11,7 @@
 #include "chaos/cluster/render/render_internal.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
+#include "chaos/scenario/realistic.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
@@ -24,7 +25,7 @@ struct arguments {
     json_t *services, *thresholds;
     struct table_sources sources;
     struct publish publish;
-    bool print, quiet;
+    bool print, quiet, realistic;
 };
 
 static void take_no_failover(void *arguments, char *table, struct argp_state *state)
@@ -63,7 +64,8 @@ static const struct option_row options[] = {
     {"control", "URL", "Without a file, copy the rules, Regions and link delays of this cluster "
      "(default: $TIDEMARK_CONTROL, else 127.0.0.1:8474)", MEMBER(cluster.control), .letter = 'c',
      .abbreviations = {"c", "co", "con"}},
-    {"regions", "A,B", "Use these Regions", MEMBER(regions)},
+    {"regions", "A,B", "Use these Regions", MEMBER(regions), .abbreviations = {"re"}},
+    {"realistic", NULL, REALISTIC_HELP, MEMBER(realistic)},
     {"tables", "PATH", "Make the tables of this file first; repeatable", MEMBER(sources.tables)},
     {.help = "A service, whose users are your program; it needs no rules:", .group = 3},
     {CONFIG_SERVICE_OPTION, .offset = offsetof(struct arguments, services)},
@@ -172,6 +174,9 @@ static bool take_links(json_t *list, struct config *config, struct buf *error)
         json_t *response = json_array_get(list, config->link_count);
         struct link_config *link = &config->links[config->link_count++];
         link->delay_ms = (uint64_t)json_get_integer(response, "delay_ms");
+        link->lag_ms = json_get_whole(response, "lag_ms");
+        link->has_delay = link->delay_ms > 0;
+        link->has_lag = link->lag_ms > 0;
         if (!config_find_region(bytes_text(text(response, "from")), &link->from, error) ||
             !config_find_region(bytes_text(text(response, "to")), &link->to, error))
             return false;
@@ -248,6 +253,7 @@ static bool apply_options(const struct arguments *given, struct config *config, 
         (given->routing != NULL && !config_set_routing(config, given->routing, error)) ||
         !config_set_services(config, given->services, error) || !config_read_service(config, error))
         return false;
+    config->realistic |= given->realistic;
     sources_override(&config->sources, &given->sources);
     return true;
 }

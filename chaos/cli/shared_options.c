@@ -37,7 +37,7 @@ static const struct option_row before_settings[] = {
      MEMBER(percent)},
     {"reason", "NAME",
      "Throttle for one of AWS's sixteen reasons, such as TableWriteKeyRangeThroughputExceeded",
-     MEMBER(reason)},
+     MEMBER(reason), .abbreviations = {"rea"}},
     {"index", "NAME", "Throttle only this global secondary index", MEMBER(index)},
     {"key", "VALUE", "Throttle only this partition key of the table or the index; binary in base64",
      MEMBER(key)},

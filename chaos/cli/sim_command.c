@@ -10,6 +10,7 @@
 #include "chaos/cluster/config/config_scenario.h"
 #include "chaos/run/campaign/worker.h"
 #include "chaos/scenario/random.h"
+#include "chaos/scenario/realistic.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/scenario/play.h"
 #include "chaos/sim/search/batch.h"
@@ -90,6 +91,7 @@ static const struct option_row options[] = {
      .group = 1, .take = take_mode, .letter = 'm'},
     {"scenario", "FILE|NAME", "Play a scenario of `tidemark chaos` in virtual time",
      MEMBER(scenario), .letter = 's'},
+    {"realistic", NULL, REALISTIC_HELP "; with --scenario", MEMBER(batch.realistic)},
     {"seeds", "N", "The number of seeds (default: 100; 1 with a scenario)", MEMBER(batch.seeds),
      .low = 1, .high = SEEDS_MAX, .initial = NOT_GIVEN, .letter = 'n'},
     {"first", "N", "The first seed (default: 1, or the scenario's)", MEMBER(batch.first),
@@ -161,6 +163,8 @@ static int run_seed(const struct arguments *arguments, uint64_t nth, json_t *to)
         struct batch_options batch = arguments->batch;
         batch.first = (batch.first != NOT_GIVEN ? batch.first : scenario.seed) + nth;
         batch.seeds = 1;
+        if (batch.realistic)
+            realistic_apply(&scenario.cluster);
         random_expand(&scenario, batch.first);
         struct subject subject = {.scenario = &scenario, .scenario_file = arguments->scenario};
         for (uint32_t i = 0; i < scenario.cluster.region_count; i++)
@@ -214,6 +218,9 @@ int sim_command(int argc, char **argv)
     batch->quiet = arguments.json;
     if (arguments.mode && arguments.scenario)
         return terminal_refuse("--scenario has its own mode; leave out --mode");
+    if (batch->realistic && !arguments.scenario)
+        return terminal_refuse(
+            "--realistic needs --scenario; without one, each seed draws its own lag");
     if (arguments.shard.count > 0 || arguments.out)
         return run_share(&arguments);
     if (batch->report && !arguments.scenario)

@@ -79,7 +79,8 @@ struct region_process {
     /* What the next start is given: variables of its environment, borrowed (process.h), how far its
      * clock is ahead, and its settings. */
     const char *const *environment;
-    json_t *resources; /* chaos/aws/view owns it; may be NULL */
+    json_t *resources;  /* chaos/aws/view owns it; may be NULL */
+    json_t *lag_faults; /* their rules (lag_rule.h); chaos/inject owns them; may be NULL */
     struct clock clock;
     uint64_t clock_high_ms;   /* the latest time that it showed before a change */
     uint64_t clock_before_ms; /* what it showed before the last change */
@@ -184,6 +185,7 @@ struct cluster {
         struct stacks *stacks); /* when a Region is killed, or changes its state */
     struct aws_hooks *aws;      /* may be NULL */
     bool stopping, resetting;
+    bool searching; /* a search has pushed its baseline; resets leave out `realistic` and `lag` */
     bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;
     void (*changed)(void *context, struct region_process *region, const char *line);
@@ -300,6 +302,8 @@ void link_delay(struct cluster_link *link, uint64_t delay_ms, uint64_t jitter_ms
  */
 struct link_config link_configured(const struct cluster_link *link);
 void link_configure(struct cluster_link *link);
+/* Returns a new list of the rules (lag_rule.h) that its links and its faults ask of the Region. */
+json_t *region_lag_rules(const struct region_process *region);
 /* As link_delay, of any distribution. */
 void link_shape(struct cluster_link *link, uint64_t delay_ns, uint64_t jitter_ns,
                 enum delay_distribution distribution);

@@ -84,9 +84,32 @@ void link_delay(struct cluster_link *link, uint64_t delay_ms, uint64_t jitter_ms
     link_shape(link, delay_ms * NS_PER_MS, jitter_ms * NS_PER_MS, DELAY_UNIFORM);
 }
 
+static struct link_config configured(const struct region_process *from, uint16_t to)
+{
+    if (!from->cluster->searching)
+        return config_link(from->cluster->config, from->id, to);
+    struct link_config link = config_given_link(from->cluster->config, from->id, to);
+    link.lag_ms = 0;
+    return link;
+}
+
 struct link_config link_configured(const struct cluster_link *link)
 {
-    return config_link(link->from->cluster->config, link->from->id, link->to->id);
+    return configured(link->from, link->to->id);
+}
+
+/* Covers all of AWS's Regions, because any may yet be started on demand. */
+json_t *region_lag_rules(const struct region_process *region)
+{
+    json_t *rules = json_array();
+    for (uint16_t to = 1; to <= REGION_ID_MAX; to++) {
+        json_int_t lag_ms = (json_int_t)configured(region, to).lag_ms;
+        if (lag_ms > 0)
+            json_array_append_new(
+                rules, json_pack("{s:s, s:I}", "to", region_id_name(to), "lag_ms", lag_ms));
+    }
+    json_array_extend(rules, region->lag_faults);
+    return rules;
 }
 
 void link_configure(struct cluster_link *link)

@@ -9,6 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/plant.h"
 #include "net/mux/mux_socket.h"
+#include "region/table/lag_rule.h"
 #include "region/table/resource.h"
 
 static void add_address(const char *option, const struct address *address, struct text_list *argv)
@@ -113,6 +114,9 @@ static void add_variables(const struct region_process *region, int door_fd, stru
 {
     char *rules cleanup(text_release) = api_fault_rules(&region->api.faults);
     char *resources cleanup(text_release) = json_dumps(region->resources, JSON_COMPACT);
+    json_t *lag_rules cleanup(json_decrefp) = region_lag_rules(region);
+    char *lag cleanup(text_release) = json_dumps(lag_rules, JSON_COMPACT);
+    text_list_add(to, LAG_RULES_VARIABLE "=%s", lag);
     text_list_add(to, RESOURCES_VARIABLE "=%s", resources != NULL ? resources : "[]");
     text_list_add(to, DOOR_WORD_VARIABLE "=%s", region->cluster->door_word);
     text_list_add(to, FAULTS_STANDING_VARIABLE "=%s", rules);

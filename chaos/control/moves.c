@@ -152,7 +152,7 @@ static json_t *describe_handover(const struct mover *mover)
             !outages_serves(link->from, mover->table))
             continue;
         json_array_append_new(serving, json_string(link->from->name));
-        delayed &= link_delay_ms(link) > 0;
+        delayed &= link_delay_ms(link) + link_configured(link).lag_ms > 0;
     }
     return json_pack(
         "{s:O, s:s, s:o, s:b, s:b, s:b}", "at_ms", json_object_get(mover->move, "at_ms"), "to",

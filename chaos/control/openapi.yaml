@@ -1565,6 +1565,7 @@ components:
         to: {type: string, description: The Region that receives.}
         state: {type: string, enum: [up, cut], description: Whether bytes pass.}
         delay_ms: {type: integer, description: How much longer each byte takes.}
+        lag_ms: {type: integer, description: The configured mean lag of eventual tables. Present while above 0.}
         connections: {type: integer, description: The connections that are open.}
         passed_bytes: {type: integer, description: The bytes that it has delivered to `to`.}
         blocked_bytes: {type: integer, description: The bytes that cuts have blocked.}
@@ -2664,7 +2665,7 @@ components:
           description: Its place in the report. The notes come in this order.
         topics:
           type: array
-          items: {type: string, enum: [faults, service, users, tables, accounting, missing, verdict]}
+          items: {type: string, enum: [faults, service, users, tables, accounting, missing, links, verdict]}
           description: Its subjects. The three texts of `summary` join the notes of `faults`, `service` and `missing`.
         about:
           type: array

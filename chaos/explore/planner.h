@@ -48,6 +48,8 @@ struct planner_result {
 };
 
 struct planner *planner_new(const struct planner_options *options);
+/* Adds a sentence to the notes of the report. */
+void planner_note(struct planner *planner, const char *text);
 void planner_free(struct planner *planner);
 
 /* NULL: the search is over. The story is valid until the planner is freed or gives another. With

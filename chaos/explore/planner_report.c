@@ -19,6 +19,11 @@ static void name_tests(json_t *failures, struct buf *to)
         buf_printf(to, "; and %zu more", all - TESTS_NAMED_MAX);
 }
 
+void planner_note(struct planner *planner, const char *text)
+{
+    json_array_append_new(planner->notes, json_string(text));
+}
+
 void planner_note_together(struct planner *planner, const struct suspect *round)
 {
     struct buf names cleanup(buf_deinit) = {0};

@@ -45,6 +45,7 @@ void fault_target_deinit(struct fault_target *target)
     if (target->request != NULL)
         client_cancel(steal(&target->request));
     target->region->environment = NULL;
+    json_decref(steal(&target->region->lag_faults));
     disk_free(target->disk);
     for (size_t i = 0; i < array_len(target->environment); i++)
         free((void *)target->environment[i]);
@@ -99,6 +100,12 @@ static struct clock wanted_clock(const struct fault_target *target, uint64_t now
                           .since_ms = target->region->cluster->loop->wall_ms};
 }
 
+static void keep_lag(struct fault_target *target)
+{
+    json_decref(target->region->lag_faults);
+    target->region->lag_faults = fault_target_lag(target);
+}
+
 /* The cluster keeps the clock and the settings for the command line of the next process. */
 void fault_target_changed(struct fault_target *target, enum topic topic)
 {
@@ -109,6 +116,8 @@ void fault_target_changed(struct fault_target *target, enum topic topic)
     else if (topic == TOPIC_ZONES)
         region_set_stopped(target->region,
                            active_faults_stopped(&target->inject->faults, target->index));
+    else if (topic == TOPIC_LAG)
+        keep_lag(target);
     else if (topic < TOPIC_RULES)
         target->region->settings[topic - TOPIC_SETTING] =
             fault_target_setting(target, topic - TOPIC_SETTING);
@@ -234,6 +243,23 @@ static void take_zones(struct fault_target *target, const json_t *body)
     target->known[TOPIC_ZONES] = target->asked_version;
 }
 
+/* Confirms the faults that the Region has taken. A table may appear only by a fault's end. */
+static void take_lag(struct fault_target *target, const json_t *body)
+{
+    uint16_t bit = bit_of(target);
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
+        const char *table = fault->active.spec->table;
+        if (fault->verb != &verb_lag)
+            continue;
+        fault->answered |= fault->asked & bit;
+        active_fault_observe(
+            &fault->active, SIGN_CONFIRMED,
+            (fault->answered & bit) != 0 &&
+                (table == NULL || json_get_flag(json_object_get(body, "tables"), table)));
+    }
+    target->known[TOPIC_LAG] = target->asked_version;
+}
+
 /* A Region that refuses says why, and would refuse again. */
 static void take_split(struct fault_target *target, int status, const json_t *body)
 {
@@ -275,6 +301,8 @@ static void on_answer(void *context, const struct http_answer *answer)
         take_clock(target, body);
     } else if (topic == TOPIC_ZONES) {
         take_zones(target, body);
+    } else if (topic == TOPIC_LAG) {
+        take_lag(target, body);
     } else if (topic < TOPIC_RULES) {
         take_setting(target, body);
     } else if (topic == TOPIC_SPLIT || topic == TOPIC_CUT) {
@@ -342,6 +370,16 @@ static void ask_setting(struct fault_target *target, enum setting setting)
                   value.percent > 0 ? json_integer(value.percent) : NULL));
 }
 
+static void ask_lag(struct fault_target *target)
+{
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
+        fault->asked &= (uint16_t)~bit_of(target);
+        if (fault->verb == &verb_lag && active_fault_on_region(&fault->active, target->index))
+            fault->asked |= bit_of(target);
+    }
+    ask(target, TOPIC_LAG, "/tidemark/replication-lag", region_lag_rules(target->region));
+}
+
 void fault_target_ask(struct fault_target *target, struct fault *fault)
 {
     const char *table = fault->active.spec->table;
@@ -395,6 +433,8 @@ void fault_target_tick(struct fault_target *target, uint64_t now_ns)
         ask(target, topic, "/tidemark/zones",
             json_pack("{s:i, s:i}", "stop", target->region->stopped, "start",
                       (ZONES_ALL | ZONES_METADATA) & ~target->region->stopped));
+    else if (topic == TOPIC_LAG)
+        ask_lag(target);
     else if (topic < TOPIC_RULES)
         ask_setting(target, topic - TOPIC_SETTING);
     else if (topic == TOPIC_RULES)

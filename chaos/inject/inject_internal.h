@@ -98,6 +98,7 @@ struct verb {
 enum topic {
     TOPIC_CLOCK,
     TOPIC_ZONES,
+    TOPIC_LAG,
     TOPIC_SETTING, /* plus an enum setting */
     TOPIC_RULES = TOPIC_SETTING + SETTING_COUNT,
     TOPIC_COUNT,
@@ -219,6 +220,8 @@ bool fault_target_held(const struct fault_target *target);
 const struct active_fault *fault_target_setting_fault(const struct fault_target *target,
                                                       enum setting setting);
 struct setting_value fault_target_setting(const struct fault_target *target, enum setting setting);
+/* Returns a new list with a rule (lag_rule.h) for each replication.lag on it. */
+json_t *fault_target_lag(const struct fault_target *target);
 /* Starts it if nobody wants it dead any more. Call it again and again: a start may fail. */
 void fault_target_start(struct fault_target *target);
 /* Notes that it has lost writes, as of the end of its last process. */
@@ -293,7 +296,7 @@ extern const struct verb verb_key, verb_duplicate, verb_disable; /* verbs_aws.c 
 extern const struct verb verb_pause_table;                       /* verbs_pause.c */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,
     verb_pause_replication, verb_store_cut; /* verbs_link.c */
-extern const struct verb verb_rule, verb_clock, verb_setting, verb_zones, verb_zone_wipe,
+extern const struct verb verb_rule, verb_clock, verb_setting, verb_lag, verb_zones, verb_zone_wipe,
     verb_transfer, verb_split; /* verbs_region.c */
 extern const struct verb verb_kill, verb_start, verb_restart, verb_restart_loop, verb_pause,
     verb_resume;                                                 /* verbs_process.c */

@@ -18,6 +18,7 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_LINK_REORDER] = &verb_rule,
     [VERB_PARTITION] = &verb_cut,
     [VERB_REPLICATION_PAUSE] = &verb_pause_replication,
+    [VERB_REPLICATION_LAG] = &verb_lag,
     [VERB_CLIENT_BLOCK] = &verb_rule,
     [VERB_PROCESS_KILL] = &verb_kill,
     [VERB_PROCESS_START] = &verb_start,

@@ -9,6 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "region/table/lag_rule.h"
 
 /* ---- At the boundaries of messages and requests ---- */
 
@@ -281,6 +282,57 @@ static void setting_evidence(struct fault *fault)
 
 const struct verb verb_setting = {
     .apply = setting_changed, .settled = fault_targets_settled, .evidence = setting_evidence};
+
+/* ---- replication.lag, which adds up ---- */
+
+json_t *fault_target_lag(const struct fault_target *target)
+{
+    json_t *rules = json_array();
+    for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
+        const struct scenario_fault *spec = fault->active.spec;
+        if (fault->verb != &verb_lag || !active_fault_on_region(&fault->active, target->index))
+            continue;
+        const char *to =
+            spec->to < SCENARIO_REGIONS_MAX ? inject_name(target->inject, spec->to) : NULL;
+        json_array_append_new(rules,
+                              json_pack("{s:s*, s:s*, s:I}", "to", to, "table", spec->table,
+                                        "extra_ms", (json_int_t)(spec->delay_ns / NS_PER_MS)));
+    }
+    return rules;
+}
+
+static void lag_changed(struct fault *fault)
+{
+    for (struct fault_target *target = NULL; fault_next_target(fault, &target);)
+        fault_target_changed(target, TOPIC_LAG);
+}
+
+static bool lag_begin(struct fault *fault)
+{
+    uint32_t count = 0;
+    for (struct fault *other = NULL; inject_next_fault(fault->inject, &other);)
+        count += other->verb == &verb_lag && other->active.lasts;
+    if (count > LAG_FAULTS_MAX)
+        return fault_refuse(fault, "at most %d such faults hold at a time", LAG_FAULTS_MAX);
+    lag_changed(fault);
+    return true;
+}
+
+static void lag_evidence(struct fault *fault)
+{
+    if (active_fault_had_effect(&fault->active))
+        fault_note(fault, "added lag confirmed: %" PRIu64 " ms",
+                   fault->active.spec->delay_ns / NS_PER_MS);
+    else if (fault->answered != 0)
+        fault_note(fault, "the Region has no eventual global table of that name");
+    else
+        fault_note(fault, "no Region has confirmed it");
+}
+
+const struct verb verb_lag = {.begin = lag_begin,
+                              .end = lag_changed,
+                              .settled = fault_targets_settled,
+                              .evidence = lag_evidence};
 
 /* ---- zone.stop and metadata.stop, which add up ---- */
 

@@ -133,6 +133,17 @@ static void on_changed(void *context, struct region_process *region, const char 
 
 /* ---- Beginning ---- */
 
+static void configure_lag(const struct scenario_cluster *from, struct config *to)
+{
+    to->links = xcalloc((size_t)from->region_count * from->region_count, sizeof(*to->links));
+    for (uint8_t i = 0; i < from->region_count; i++)
+        for (uint8_t j = 0; j < from->region_count; j++)
+            if (from->link[i][j].lag_ns > 0)
+                to->links[to->link_count++] =
+                    (struct link_config){from->region[i].id, from->region[j].id,
+                                         .lag_ms = from->link[i][j].lag_ns / 1000000};
+}
+
 /* The links are given their shapes by inject. */
 static bool configure(struct run *run, struct buf *error)
 {
@@ -146,6 +157,7 @@ static bool configure(struct run *run, struct buf *error)
         else
             to->witnesses[to->witness_count++] = from->region[i].id;
     }
+    configure_lag(from, to);
     to->only_regions = to->of_run = true;
     to->auto_scaling = from->auto_scaling != 0;
     to->peer_tls = from->peer_tls;

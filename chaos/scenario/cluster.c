@@ -3,6 +3,7 @@
 
 #include "chaos/scenario/fields.h"
 
+#include "chaos/scenario/realistic.h"
 #include "conflict/base/check.h"
 #include "conflict/base/transitions.h"
 #include "conflict/region_id.h"
@@ -129,10 +130,15 @@ void scenario_read_witness(struct reader *reader, const struct node *node, void 
 
 /* ---- Links ---- */
 
+enum { MS_NS = 1000000 };
+
 void scenario_read_link(struct reader *reader, const struct node *node, bool both_ways,
                         struct link_values *values)
 {
     uint64_t given = shape_read(reader, node, &scenario_shape_link, values);
+    values->link.has_delay |= (given & (KEY_BIT(LINK_RTT) | KEY_BIT(LINK_DELAY))) != 0;
+    values->link.has_lag |= (given & KEY_BIT(LINK_LAG)) != 0;
+    values->link.lag_ns = (values->link.lag_ns + MS_NS - 1) / MS_NS * MS_NS;
     if ((given & KEY_BIT(LINK_RTT)) != 0 && (given & KEY_BIT(LINK_DELAY)) != 0)
         reader_fail(reader, node, "rtt and delay say the same: give one of them");
     else if ((given & KEY_BIT(LINK_RTT)) != 0 && !both_ways)
@@ -271,6 +277,8 @@ void scenario_read_cluster(struct reader *reader, const struct node *node, void 
         set_standard_regions(cluster);
     if (reader->lost)
         return;
+    if (cluster->realistic)
+        realistic_apply(cluster);
     check_partitions(reader, node, cluster);
     scenario_finish_store(reader, node, cluster);
     if (cluster->mode == SCENARIO_STRONG)

@@ -127,6 +127,22 @@ static const char *fault_of_link(const struct scenario_cluster *cluster,
                : NULL;
 }
 
+static const char *fault_of_items(const struct scenario_cluster *cluster,
+                                  const struct scenario_fault *fault)
+{
+    if (is_witness(cluster, fault->region) || is_witness(cluster, fault->to))
+        return "a witness has no items, indexes or streams: name a Region that has data";
+    if (fault->verb != VERB_REPLICATION_LAG)
+        return NULL;
+    if (cluster->region_count < 2)
+        return "one Region alone replicates to nobody";
+    if (fault->to == SCENARIO_REGION_LEADER)
+        return "eventual tables have no leader: name the Region in `to`";
+    return fault->to == fault->region && fault->to < cluster->region_count
+               ? "a Region does not replicate to itself: `region` and `to` are the same"
+               : NULL;
+}
+
 /* NULL, or what is wrong with this verb in this cluster. */
 static const char *fault_of_cluster(const struct scenario *scenario,
                                     const struct scenario_fault *fault)
@@ -149,9 +165,7 @@ static const char *fault_of_cluster(const struct scenario *scenario,
     case TARGET_CLIENTS:
         return is_witness(cluster, fault->region) ? "a witness has no clients" : NULL;
     case TARGET_ITEMS:
-        return is_witness(cluster, fault->region)
-                   ? "a witness has no items, indexes or streams: name a Region that has data"
-                   : NULL;
+        return fault_of_items(cluster, fault);
     case TARGET_SERVICE:
         if (scenario->service.regions == 0)
             return SERVICE_ABSENT;

@@ -135,7 +135,7 @@ extern const struct choice scenario_modes[], scenario_distributions[], scenario_
     scenario_kinds[], scenario_zones[];
 
 /* Places in the tables of those keys whose presence matters by itself. */
-enum link_key { LINK_RTT, LINK_DELAY, LINK_JITTER, LINK_BANDWIDTH, LINK_DISTRIBUTION };
+enum link_key { LINK_RTT, LINK_DELAY, LINK_JITTER, LINK_BANDWIDTH, LINK_DISTRIBUTION, LINK_LAG };
 enum workload_key {
     WORKLOAD_KIND,
     WORKLOAD_KEYS,

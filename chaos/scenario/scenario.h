@@ -100,6 +100,8 @@ struct scenario_link {
     uint64_t delay_ns, jitter_ns; /* one way */
     uint64_t rate_bytes;          /* 0: without bound */
     uint8_t distribution;         /* enum scenario_distribution */
+    bool has_delay, has_lag;      /* the user has set it, so `realistic` does not */
+    uint64_t lag_ns;              /* of eventual tables; whole milliseconds */
 };
 
 struct scenario_region {
@@ -132,6 +134,7 @@ struct scenario_cluster {
     const char *account;        /* as `up --account`, with commas; NULL: the default */
     struct accounts accounts;   /* what it says */
     bool dax;
+    bool realistic;                                           /* `link` has its values already */
     struct scenario_texts tables, items, parameters, kinesis; /* as the options of `up` */
     struct scenario_region region[SCENARIO_REGIONS_MAX];      /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */

@@ -105,6 +105,7 @@ static const struct {
     {"replication.pause",
      {"pause-replication", "replication.stop", "aws:dynamodb:global-table-pause-replication"},
      NULL},
+    {"replication.lag", {"lag", "replication.delay", "replication.slow", "link.lag"}, NULL},
     {"client.block", {"aws:network:disrupt-connectivity"}, NULL},
     {"api.throttle", {"aws:fis:inject-api-throttle-error", "throttle"}, NULL},
     {"api.error",

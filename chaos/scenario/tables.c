@@ -5,6 +5,7 @@
 
 #include <signal.h>
 
+#include "chaos/scenario/realistic.h"
 #include "conflict/base/check.h"
 
 #define MINUTE_NS (60 * INT64_C(1000000000))
@@ -209,6 +210,11 @@ static const struct field cluster_fields[] = {
      .type = FIELD_REGIONS,
      OF(scenario_cluster, spares),
      .help = "Regions on PostgreSQL that have a second process, which waits to take over"},
+    {.key = "realistic",
+     .type = FIELD_BOOL,
+     OF(scenario_cluster, realistic),
+     .standard = "false",
+     .help = REALISTIC_HELP},
     {.key = "links",
      .type = FIELD_CUSTOM,
      .read = scenario_read_links,
@@ -243,6 +249,11 @@ static const struct field link_fields[] = {
                            OF(link_values, link.distribution),
                            .choices = scenario_distributions,
                            .help = "How jitter is spread"},
+    [LINK_LAG] = {.key = "lag",
+                  .type = FIELD_TIME,
+                  OF(link_values, link.lag_ns),
+                  .max = MINUTE_NS,
+                  .help = "The mean time that a write to an eventual table waits at its sender"},
 };
 const struct shape scenario_shape_link = {link_fields, array_len(link_fields)};
 

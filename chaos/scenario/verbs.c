@@ -62,7 +62,8 @@ struct op_set scenario_fault_operations(const struct scenario_fault *spec)
 
 bool scenario_fault_needs_table(const struct scenario_fault *spec)
 {
-    return (spec->verb == VERB_REPLICATION_PAUSE && spec->table != NULL) ||
+    return ((spec->verb == VERB_REPLICATION_PAUSE || spec->verb == VERB_REPLICATION_LAG) &&
+            spec->table != NULL) ||
            (scenario_verb_info(spec->verb)->required & PARAM_BIT(TABLE)) != 0;
 }
 

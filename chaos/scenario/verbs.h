@@ -23,9 +23,10 @@
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL, "The Region that receives, or `all`")            \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
           "one: only what `from` sends to `to`; both: also the way back")                          \
-    PARAM(DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                       \
-          "The delay of a message, a call to the disk or store, an index, reads or a "             \
-          "transaction's end")                                                                     \
+    PARAM(                                                                                         \
+        DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                         \
+        "The delay of a message, a call to the disk or store, an index, reads, replication or a "  \
+        "transaction's end")                                                                       \
     PARAM(JITTER, "jitter", TIME, jitter_ns, 0, SCENARIO_HOUR_NS, NULL, "0ms",                     \
           "How far a delay may vary; see `distribution`")                                          \
     PARAM(DISTRIBUTION, "distribution", CHOICE, distribution, 0, 0, scenario_distributions,        \
@@ -366,6 +367,11 @@ struct scenario_phrase {
          "Disables a Region for the account: its calls fail and its replication stops",            \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"", " was disabled", SEVERITY_CUT_OFF})                                        \
+    VERB(REPLICATION_LAG, "replication.lag", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),   \
+         PARAM_BIT(TO) | PARAM_BIT(TABLE), HEAL_ALL, SIGN_CONFIRMED,                               \
+         "Adds `delay` to the lag of a Region's writes to eventual tables; its links stay alive",  \
+         .flags = VERB_DELAY_IN_MS,                                                                \
+         .phrase = {"replication from ", " was delayed", SEVERITY_OTHER})                          \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, SIGN_ENDED,                    \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, 0, "Ends all faults",                 \

@@ -60,6 +60,9 @@ func Homes(table string, rules []string, params ...Param) Option {
 // TLS makes the front door serve HTTPS, with a new CA.
 func TLS() Option { return Args("--tls=auto") }
 
+// Realistic gives the links round trips and replication lag as on AWS.
+func Realistic() Option { return Args("--realistic") }
+
 // Args passes further arguments to "tidemark up".
 func Args(args ...string) Option { return func(o *options) { o.args = append(o.args, args...) } }
 

@@ -79,6 +79,16 @@ func TestAttachUsesTLSOnlyWithTheCAFile(t *testing.T) {
 	}
 }
 
+func TestRealisticLinksAndAddedLag(t *testing.T) {
+	c := Start(t, append(usual, Realistic())...)
+	var links []map[string]any
+	c.Request(t, "GET", "/v1/links", nil, &links)
+	equal(t, links[0]["lag_ms"], any(600.0))
+	c.Fault(t, "replication.lag", With("region", usa), With("delay", time.Hour))
+	must(t, add(c, usa, "orders", "seed"))
+	equal(t, count(t, c, europe, "seed"), "7")
+}
+
 // Go never sends loopback traffic to a proxy, so only the transports can show this.
 func TestNoProxy(t *testing.T) {
 	equal(t, shared(t).Config(usa).HTTPClient.(*awshttp.BuildableClient).GetTransport().Proxy == nil, true)

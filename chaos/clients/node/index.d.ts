@@ -82,6 +82,8 @@ export interface StartOptions extends CommonOptions, TableOptions {
   tls?: boolean | Path;
   /** Mutual TLS between the Regions. */
   peerTls?: boolean;
+  /** Round trips and replication lag as on AWS. */
+  realistic?: boolean;
   /** Further arguments. */
   args?: readonly string[];
 }

@@ -8,6 +8,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/scenario/realistic.h"
 #include "chaos/tables/text_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -151,13 +152,25 @@ static bool check_links(const struct config *config, struct buf *error)
     return true;
 }
 
-struct link_config config_link(const struct config *config, uint16_t from, uint16_t to)
+struct link_config config_given_link(const struct config *config, uint16_t from, uint16_t to)
 {
     for (uint32_t i = config->link_count; i-- > 0;)
         if (config->links[i].from == from && config->links[i].to == to)
             return config->links[i];
-    return (struct link_config){from, to, config->default_link.delay_ms,
-                                config->default_link.jitter_ms};
+    struct link_config link = config->default_link;
+    link.from = from;
+    link.to = to;
+    return link;
+}
+
+struct link_config config_link(const struct config *config, uint16_t from, uint16_t to)
+{
+    struct link_config link = config_given_link(config, from, to);
+    if (config->realistic && !link.has_delay)
+        link.delay_ms = realistic_delay_ms(from, to);
+    if (config->realistic && !link.has_lag)
+        link.lag_ms = REALISTIC_LAG_MS;
+    return link;
 }
 
 uint64_t config_region_set(const struct config *config)

@@ -31,7 +31,8 @@ enum clock_mode { CLOCK_HYBRID, CLOCK_WALL };
 
 struct link_config {
     uint16_t from, to; /* region ids */
-    uint64_t delay_ms, jitter_ms;
+    uint64_t delay_ms, jitter_ms, lag_ms;
+    bool has_delay, has_lag; /* the user has set it, so `realistic` does not */
 };
 
 /* Which Regions keep their rows in PostgreSQL, and where (docs/guides/postgresql.md). */
@@ -93,6 +94,7 @@ struct config {
     struct config_service service;
     struct config_dax dax[REGION_ID_MAX + 1]; /* by Region id */
     bool baseline_off;                        /* `up` takes no baseline */
+    bool realistic;                           /* chaos/scenario/realistic.h */
     struct link_config *links;
     uint32_t link_count;
     struct link_config default_link; /* of all others */
@@ -127,7 +129,9 @@ bool config_load_users(struct config *config, struct buf *error);
 /* What no single value can tell: links name regions of the cluster, ports fit. */
 bool config_check(const struct config *config, struct buf *error);
 
-/* Returns the delay of one direction between two Regions. */
+/* Returns what the user has set for one direction between two Regions. */
+struct link_config config_given_link(const struct config *config, uint16_t from, uint16_t to);
+/* Likewise, with the defaults of `realistic`. */
 struct link_config config_link(const struct config *config, uint16_t from, uint16_t to);
 
 /* The Regions with data that start at once, as a set of conflict/home.h. */

@@ -108,6 +108,7 @@ static void read_link(struct config_reader *file, const struct node *map, struct
         return;
     for (const struct node *at = map->first; at != NULL; at = at->next) {
         uint32_t key = find_key(file, at, keys, array_len(keys));
+        link->has_delay |= key == DELAY;
         if (key == DELAY || key == JITTER)
             read_number(file, at, DELAY_MS_MAX, key == DELAY ? &link->delay_ms : &link->jitter_ms);
         else if (key <= TO && wants_text(file, at) &&
@@ -125,14 +126,18 @@ static void read_delay(struct config_reader *file, const struct node *node, bool
                        struct link_config *link)
 {
     enum { MS_NS = 1000000 };
-    struct link_values values = {
-        .link = {.delay_ns = link->delay_ms * MS_NS, .jitter_ns = link->jitter_ms * MS_NS}};
+    struct link_values values = {.link = {.delay_ns = link->delay_ms * MS_NS,
+                                          .jitter_ns = link->jitter_ms * MS_NS,
+                                          .lag_ns = link->lag_ms * MS_NS}};
     scenario_read_link(&file->reader, node, both_ways, &values);
     if (values.link.rate_bytes != 0 || values.link.distribution != SCENARIO_UNIFORM)
         reader_fail(&file->reader, node,
                     "only a scenario's own `links` take bandwidth and distribution");
     link->delay_ms = (values.link.delay_ns + MS_NS - 1) / MS_NS;
     link->jitter_ms = (values.link.jitter_ns + MS_NS - 1) / MS_NS;
+    link->lag_ms = values.link.lag_ns / MS_NS;
+    link->has_delay |= values.link.has_delay;
+    link->has_lag |= values.link.has_lag;
 }
 
 static void read_named_link(struct config_reader *file, const struct node *node)
@@ -150,12 +155,13 @@ static void read_named_link(struct config_reader *file, const struct node *node)
     } else if (from == to) {
         reader_fail(&file->reader, node, "a link joins two Regions");
     } else {
-        struct link_config link = config_link(config, from, to);
+        struct link_config link = config_given_link(config, from, to);
         read_delay(file, node, both_ways, &link);
         config->links[config->link_count++] = link;
+        link.from = to;
+        link.to = from;
         if (both_ways)
-            config->links[config->link_count++] =
-                (struct link_config){to, from, link.delay_ms, link.jitter_ms};
+            config->links[config->link_count++] = link;
     }
 }
 

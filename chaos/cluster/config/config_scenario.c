@@ -50,15 +50,18 @@ static json_t *links_of(const struct config *config, bool with_witness)
         json_array_append_new(names, json_string(region_id_name(config->witnesses[0])));
     json_each(from, names) {
         json_each(to, names) {
-            const struct link_config link =
-                config_link(config, region_id_find(json_text(from)), region_id_find(json_text(to)));
-            if (link.from == link.to || link.delay_ms == 0)
+            const struct link_config link = config_given_link(
+                config, region_id_find(json_text(from)), region_id_find(json_text(to)));
+            if (link.from == link.to ||
+                !(link.has_delay || link.has_lag || (config->realistic && link.jitter_ms > 0)))
                 continue;
             char *name cleanup(text_release) =
                 text_new("%s->%s", json_string_value(from), json_string_value(to));
             json_object_set_new(links, name,
-                                json_pack("{s:o, s:o*}", "delay", time_of(link.delay_ms), "jitter",
-                                          link.jitter_ms > 0 ? time_of(link.jitter_ms) : NULL));
+                                json_pack("{s:o*, s:o*, s:o*}", "delay",
+                                          link.has_delay ? time_of(link.delay_ms) : NULL, "jitter",
+                                          link.jitter_ms > 0 ? time_of(link.jitter_ms) : NULL,
+                                          "lag", link.has_lag ? time_of(link.lag_ms) : NULL));
         }
     }
     return links;
@@ -96,6 +99,7 @@ static json_t *values_of(const struct config *config, bool with_witness)
         {"capacity", json_string(config->capacity)},
         {"durability", json_string(config->durability == DURABILITY_OS ? "os" : "fsync")},
         {"clock", json_string(config->clock == CLOCK_WALL ? "wall" : "hybrid")},
+        {"realistic", config->realistic ? json_true() : NULL},
         {"links", links_of(config, with_witness)},
         {"transitions", speed > 0 ? json_sprintf("x%u", speed) : NULL},
         {"account", json_string(config->account)},

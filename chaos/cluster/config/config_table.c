@@ -9,6 +9,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/scenario/function.h"
+#include "chaos/scenario/realistic.h"
 #include "chaos/verdict/journal/writer.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -324,6 +325,7 @@ const struct config_setting config_table[] = {
      .help = "The AWS account of all regions, or of R (default: 000000000000); repeatable"},
      .set = set_account},
     {.key = "links"},
+    {"realistic", {"realistic", .kind = OPTION_TRUTH, .help = REALISTIC_HELP}, SWITCH(realistic)},
     {"mrsc", {"mrsc-conflict", "aws|serialize", .abbreviations = {"m"},
      .help = "Strong tables: refuse a write of an item that another region is modifying, as AWS "
              "does (default), or let it wait its turn"},

@@ -37,7 +37,7 @@ void door_step_init(struct door_step *step, struct cluster *cluster)
     list_init(&step->waits);
 }
 
-/* Whether the write is still to arrive there. Raises *delay_ms to the delay of its link. */
+/* Whether the write is still to arrive there. Raises *delay_ms to the delay and lag of its link. */
 static bool is_awaited(const struct item_write *write, const struct region_process *region,
                        uint64_t *delay_ms)
 {
@@ -49,8 +49,9 @@ static bool is_awaited(const struct item_write *write, const struct region_proce
             continue;
         if (link->from->state != REGION_RUNNING || link_has_fault(link))
             return false;
-        if (link_delay_ms(link) > *delay_ms)
-            *delay_ms = link_delay_ms(link);
+        uint64_t longest_ms = link_delay_ms(link) + 2 * link_configured(link).lag_ms;
+        if (longest_ms > *delay_ms)
+            *delay_ms = longest_ms;
     }
     return true;
 }

@@ -2,6 +2,8 @@
 
 #include "chaos/cluster/status/status.h"
 
+#include <math.h>
+
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "conflict/base/alloc.h"
@@ -44,12 +46,15 @@ static struct status_replica read_replica(const json_t *json)
 
 static struct status_peer read_peer(const json_t *json)
 {
-    return (struct status_peer){.to = text(json, "to"),
-                                .region_id = region_id_find(bytes_text(text(json, "to"))),
-                                .connected = json_get_flag(json, "connected"),
-                                .pending = json_get_whole(json, "pending"),
-                                .untimed = json_get_whole(json, "untimed"),
-                                .oldest_ms = json_get_whole(json, "oldest_ms")};
+    return (struct status_peer){
+        .to = text(json, "to"),
+        .region_id = region_id_find(bytes_text(text(json, "to"))),
+        .connected = json_get_flag(json, "connected"),
+        .pending = json_get_whole(json, "pending"),
+        .untimed = json_get_whole(json, "untimed"),
+        .median_lag_ns = (uint64_t)fmin(fmax(json_get_number(json, "lag_p50_ms") * 1e6, 0), 1e18),
+        .overflows = json_get_whole(json, "overflows"),
+        .oldest_ms = json_get_whole(json, "oldest_ms")};
 }
 
 static struct status_log read_log(const json_t *json)

@@ -33,6 +33,7 @@ struct status_peer { /* an entry of `replication` */
     uint16_t region_id;
     bool connected;
     uint64_t pending, untimed, oldest_ms;
+    uint64_t median_lag_ns, overflows;
 };
 
 struct status_log { /* of one partition of an eventual table */

@@ -11,6 +11,7 @@
 #include "chaos/control/routes.h"
 #include "chaos/explore/report.h"
 #include "chaos/explore/search.h"
+#include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -31,7 +32,6 @@ struct explore_api {
 
     struct search search;
     struct planner *planner; /* NULL: there is no search */
-    bool pushed;             /* its data is the cluster's baseline */
     uint64_t began_ms, first_run_ms;
     uint64_t failed_retries; /* in all searches, since a client may outlive them */
 
@@ -245,6 +245,15 @@ static void drop_search(struct explore_api *api)
     api->run = (struct run){0};
 }
 
+static uint64_t longest_lag_ms(const struct cluster *cluster)
+{
+    uint64_t longest_ms = 0;
+    cluster_each_link(link, cluster)
+        numbers_raise(&longest_ms,
+                      2 * config_link(cluster->config, link->from->id, link->to->id).lag_ms);
+    return longest_ms;
+}
+
 static void on_pushed(struct baseline_wait *wait, const char *error)
 {
     struct explore_api *api = container_of(wait, struct explore_api, baseline_wait);
@@ -252,8 +261,13 @@ static void on_pushed(struct baseline_wait *wait, const char *error)
         refuse_busy(api, error);
         return;
     }
-    api->pushed = true;
+    struct cluster *cluster = api->control->cluster;
+    cluster->searching = true;
     api->planner = planner_new(&api->search.options);
+    if (cluster->config->realistic || longest_lag_ms(cluster) > 0)
+        planner_note(
+            api->planner,
+            "The search ignores --realistic and `lag`, because it chooses the lag itself.");
     api->began_ms = now_ms();
     control_reply(steal(&api->busy), planner_progress(api->planner));
 }
@@ -282,7 +296,8 @@ static void await_quiet(uv_timer_t *timer)
     uint64_t under_way = 0;
     door_visit_under_way(api->door, uv_hrtime(), count_row, &under_way);
     if (under_way == 0)
-        positions_wait_all(api->control->cluster, SETTLE_MS_MAX, on_settled, api);
+        positions_wait_all(api->control->cluster,
+                           SETTLE_MS_MAX + longest_lag_ms(api->control->cluster), on_settled, api);
     else if (now_ms() - api->busy->began_ns / NS_PER_MS < QUIET_MS_MAX)
         uv_timer_start(timer, await_quiet, QUIET_POLL_MS, 0);
     else
@@ -311,7 +326,6 @@ static void begin(struct explore_api *api, struct control_request *request)
 static void on_put_back(struct baseline_wait *wait, const char *error)
 {
     struct explore_api *api = container_of(wait, struct explore_api, baseline_wait);
-    api->pushed = false;
     baseline_pop(api->control->cluster);
     if (error != NULL)
         refuse_busy(api, error);
@@ -322,11 +336,12 @@ static void on_put_back(struct baseline_wait *wait, const char *error)
 static void end(struct explore_api *api, struct control_request *request)
 {
     drop_search(api);
-    if (!api->pushed) {
+    if (!api->control->cluster->searching) {
         control_reply(request, json_pack("{s:b}", "ended", false));
         return;
     }
     api->busy = request;
+    api->control->cluster->searching = false;
     api->baseline_wait = (struct baseline_wait){.to_pushed = true, .done = on_put_back};
     baseline_restore(api->control->cluster, &api->baseline_wait);
 }

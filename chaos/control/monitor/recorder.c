@@ -246,6 +246,11 @@ static void describe_regions(const struct cluster *cluster, struct scenario_clus
         (uint8_t)(cluster->region_count - config->region_count - config->witness_count);
     for (uint32_t i = 0; i < cluster->region_count; i++)
         to->region[i] = (struct scenario_region){cluster->regions[i].id, cluster->regions[i].name};
+    cluster_each_link(link, cluster) {
+        const struct link_config set = link_configured(link);
+        to->link[link->from->index][link->to->index] = (struct scenario_link){
+            .delay_ns = set.delay_ms * 1000000, .lag_ns = set.lag_ms * 1000000};
+    }
 }
 
 static void add_region(struct recorder *recorder, const struct region_process *region)

@@ -16,6 +16,7 @@
 #include "chaos/control/monitor/watch_internal.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
@@ -43,6 +44,24 @@ static void read_lag(const struct watch *watch, const struct region_status *stat
         }
         *pending += most;
     }
+}
+
+/* Returns the median of the medians that a Region has for each table and peer. */
+static uint64_t read_median_lag(const struct watch *watch, const struct region_status *status,
+                                uint32_t *overflows)
+{
+    uint64_t *medians cleanup(array_free) = NULL;
+    uint32_t count = 0, cap = 0;
+    status_each(table, status->tables) {
+        if (!watch_counts(watch, table->name))
+            continue;
+        status_each(peer, table->peers) {
+            *overflows += (uint32_t)peer->overflows;
+            if (peer->median_lag_ns > 0)
+                *array_add(medians, count, cap) = peer->median_lag_ns;
+        }
+    }
+    return numbers_median(medians, count);
 }
 
 /* Every table is ACTIVE, connected to its other members, and has nothing for them. A strong table
@@ -373,6 +392,8 @@ void watch_sample(struct watch *watch, uint64_t now_ns)
         if (!is_up(region, now_ns))
             continue;
         read_lag(watch, region->status, &sample->region[i].pending, &oldest_ms);
+        sample->region[i].median_lag_ns =
+            read_median_lag(watch, region->status, &sample->region[i].overflows);
         sample->region[i].up = true;
         sample->region[i].leads = region->status->leads;
         sample->region[i].lag_ns =

@@ -165,11 +165,30 @@ void sim_cluster_deinit(struct sim_cluster *cluster)
         sim_node_reads_drop(node);
         free(node->reads);
         free(node->calls);
+        buf_deinit(&node->lag_rules);
     }
     readers_free(cluster->readers);
     derived_cache_free(cluster->descriptions);
     zone_load_free(cluster->zones);
     sim_deinit(&cluster->sim);
+}
+
+static void send_lag(struct sim_cluster *cluster, uint32_t index)
+{
+    struct region_input in = {.kind = REGION_LAG,
+                              .bytes = buf_view(&cluster->nodes[index].lag_rules)};
+    sim_cluster_input(cluster, index, &in);
+}
+
+void sim_cluster_set_lag(struct sim_cluster *cluster, uint32_t index, struct bytes rules)
+{
+    struct sim_node *node = &cluster->nodes[index];
+    if (bytes_equal(buf_view(&node->lag_rules), rules))
+        return;
+    buf_reset(&node->lag_rules);
+    buf_append_bytes(&node->lag_rules, rules);
+    if (node->core)
+        send_lag(cluster, index);
 }
 
 void sim_cluster_start(struct sim_cluster *cluster, uint32_t index)
@@ -198,6 +217,8 @@ void sim_cluster_start(struct sim_cluster *cluster, uint32_t index)
     node->generation++;
     node->timer_at_ns = UINT64_MAX;
     node->core = region_new(&config);
+    if (node->lag_rules.len > 0)
+        send_lag(cluster, index);
     struct region_input in = {.kind = REGION_START};
     sim_cluster_input(cluster, index, &in);
     for (uint32_t i = 0; i < cluster->node_count; i++) {

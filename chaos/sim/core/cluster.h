@@ -18,6 +18,7 @@
 #include "region/core/region.h"
 #include "region/store/keyspace.h"
 #include "region/store/store.h"
+#include "region/table/lag_rule.h"
 
 enum { SIM_NODES_MAX = 8 };
 
@@ -66,11 +67,12 @@ struct sim_node {
     uint64_t generation; /* counts starts: events of an earlier life are void */
     bool ready;          /* implies a core */
     bool disk_full;
-    uint8_t stopped;    /* the parts (conflict/zone.h) without which it starts */
-    bool keeps_history; /* whatever config.history_bytes_max is */
-    bool witness_only;  /* for its whole life */
-    uint64_t resume_ns; /* it stands still until then */
-    uint64_t sync_slow; /* times; 0: not */
+    struct buf lag_rules; /* sim_cluster_set_lag */
+    uint8_t stopped;      /* the parts (conflict/zone.h) without which it starts */
+    bool keeps_history;   /* whatever config.history_bytes_max is */
+    bool witness_only;    /* for its whole life */
+    uint64_t resume_ns;   /* it stands still until then */
+    uint64_t sync_slow;   /* times; 0: not */
     uint64_t sync_extra_ns, sync_jitter_ns; /* each takes longer by extra, plus or minus jitter */
     bool sync_fails;                        /* which the process does not survive: sync_failed() */
     bool syncing;
@@ -151,6 +153,8 @@ void sim_cluster_cut(struct sim_cluster *cluster, uint32_t from, uint32_t to, bo
 void sim_cluster_request(struct sim_cluster *cluster, uint32_t node, uint64_t token, struct op *op);
 /* Any other input that comes from outside. */
 void sim_cluster_input(struct sim_cluster *cluster, uint32_t node, struct region_input *in);
+/* Gives an array of struct lag_rule to the node's process, and to its later ones. */
+void sim_cluster_set_lag(struct sim_cluster *cluster, uint32_t node, struct bytes rules);
 /* For a struct trace whose context is the cluster: prints the line with its time. */
 void sim_cluster_trace(void *context, enum trace_level level, const char *line);
 /* Breaks what `from` has open to `to`; it is opened again. */

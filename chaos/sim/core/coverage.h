@@ -96,7 +96,12 @@ enum { WORLD_EVENTUAL = 1, WORLD_STRONG = 2, WORLD_CONSENSUS = 4, WORLD_COPIES =
     POINT(DISSOLVED, WORLD_STRONG, "dissolved", "a strong table became regional")                  \
     POINT(MADE_AGAIN, WORLD_STRONG, "made-again", "and strong again")                              \
     POINT(COPY_LATE, WORLD_COPIES, "copy-late", "a read went to a copy that lacked a write")       \
-    POINT(FROM_ARCHIVE, WORLD_COPIES, "from-archive", "a zone caught up from the archive's log")
+    POINT(FROM_ARCHIVE, WORLD_COPIES, "from-archive", "a zone caught up from the archive's log")   \
+    POINT(LAG_WIPE, WORLD_EVENTUAL, "lag-wipe", "a run with lag drew the loss of a disk")          \
+    POINT(LAG_SNAPSHOT, WORLD_EVENTUAL, "lag-snapshot", "a run with lag had a snapshot")           \
+    POINT(LAG_JOIN, WORLD_EVENTUAL, "lag-late-replica",                                            \
+          "a run with lag added a replica amid faults")                                            \
+    POINT(LAG_PURGE, WORLD_EVENTUAL, "lag-tombstone", "a run with lag collected a tombstone")
 
 enum sometimes {
 #define POINT(enumerator, worlds, name, text) SOMETIMES_##enumerator,

@@ -308,6 +308,9 @@ static void event(void *context, const struct sim_event *event)
     case EVENT_SETTINGS:
         eventual_settings_call(run);
         break;
+    case EVENT_LAG:
+        eventual_lag_change(run);
+        break;
     case EVENT_DENIAL:
         eventual_denial_call(run);
         break;
@@ -404,6 +407,7 @@ static void run_init(struct run *run, const struct sim_replay *replay, struct si
     if (seed % READER_SEEDS_APART == READER_SEED_FIRST)
         readers_init(&run->cluster, seed);
     zone_load_init(&run->cluster, seed);
+    eventual_lag_init(run);
 }
 
 static void run_deinit(struct run *run)
@@ -442,6 +446,7 @@ static void run_faults(struct run *run)
     eventual_settings_begin(run);
     eventual_bank_begin(run);
     eventual_denial_begin(run);
+    eventual_lag_change(run);
     readers_start(&run->cluster, end);
     zone_load_start(&run->cluster, end);
     sim_cluster_run(&run->cluster, end + 1, violated);
@@ -471,6 +476,7 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
     run->clients_stopped = true;
     if (!ret->violation) {
         sim_heal(&run->cluster);
+        eventual_lag_heal(run);
         eventual_denial_end(run);
         /* A clock that jumps ahead gives its Region the burst of five minutes. */
         eventual_settle(run, (low_capacity_write_units(replay->seed) ? 1200 : 60) * second, false);
@@ -481,6 +487,7 @@ void sim_eventual_replay(const struct sim_replay *replay, struct sim_verdict *re
         eventual_check_ledgers(run);
     if (!ret->violation)
         eventual_last_phase(run);
+    eventual_lag_note(run);
     sim_plan_report(&run->plan, &run->cluster, replay, ret);
     sim_verdict_finish(ret, &run->cluster.sim, run->next_writer);
     run_deinit(run);

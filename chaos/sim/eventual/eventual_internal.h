@@ -23,7 +23,8 @@ enum {
     EVENT_PENDING,
     EVENT_SETTINGS,
     EVENT_DENIAL,
-    EVENT_BANKER
+    EVENT_BANKER,
+    EVENT_LAG
 };
 
 /* The last byte of a request's token says who sent it: a client, control, settings, or one of the
@@ -116,6 +117,7 @@ struct run {
     uint32_t control_node;
     uint64_t control_token;
     struct settings_client settings;
+    struct rng lag_rng;
     struct denial_client *denial; /* eventual_denial.c; NULL: the run has none */
     uint64_t shared_ns;           /* what became durable before was written to a regional table */
     uint64_t collectable_ms;      /* tombstones from before must go */
@@ -203,6 +205,14 @@ void eventual_denial_note(struct run *run, uint32_t node, struct version version
 /* After the faults have ended: deletes all policies. */
 void eventual_denial_end(struct run *run);
 void eventual_denial_free(struct run *run);
+
+/* ---- eventual_lag.c ---- */
+void eventual_lag_init(struct run *run);
+/* Begins or ends a replication.lag, and schedules the next change. */
+void eventual_lag_change(struct run *run);
+void eventual_lag_heal(struct run *run);
+/* Notes for the coverage what has met lag in this run. */
+void eventual_lag_note(struct run *run);
 
 /* ---- eventual_draw.c ---- */
 void eventual_draw_conditions(struct run *run);

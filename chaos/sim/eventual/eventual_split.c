@@ -154,7 +154,12 @@ static void play(struct split_phase *phase)
         for (uint32_t i = 0; i < cluster->node_count; i++)
             if (tick % ASK_TICKS == 0 && phase->leavers >> i & 1)
                 ask(phase, i);
-        write_and_run(phase);
+        /* Stop writing at last if the logs are tiny. A slow snapshot begins anew at each overflow.
+         */
+        if (phase->run->logs_uncut || tick < TICKS_MAX / 4)
+            write_and_run(phase);
+        else
+            sim_cluster_run_for(cluster, TICK_NS, NULL);
     }
     sim_heal(cluster);
     phase->moment = AFTER;

@@ -137,8 +137,10 @@ static void open_cluster(struct play *play)
         play->cluster.nodes[i].witness_only = true;
     play_faults_init(play);
     play_links_apply(play);
-    for (uint32_t i = 0; i < from->region_count; i++)
+    for (uint32_t i = 0; i < from->region_count; i++) {
         sim_cluster_start(&play->cluster, i);
+        play_settings_tell(play, i);
+    }
 }
 
 /* ---- The engine ---- */

@@ -4,6 +4,7 @@
  * have gone. */
 
 #include "chaos/sim/scenario/play_internal.h"
+#include "chaos/verdict/history/items.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -31,6 +32,8 @@ static void sample_region(struct play *play, struct evidence_sample *sample, uin
                                         (int64_t)ms;
     sample->region[i].conflicts = region_counters(node->core).ledger_rows;
     sample->region[i].leads = groups_count_led(&play->groups.members[i], NULL);
+    uint64_t medians[SCENARIO_REGIONS_MAX];
+    size_t count = 0;
     for (uint32_t j = 0; table && j < play->data_count; j++) {
         struct replication_lag lag = {0};
         if (j == i ||
@@ -40,7 +43,11 @@ static void sample_region(struct play *play, struct evidence_sample *sample, uin
             sample->region[i].pending = lag.pending;
         if (lag.oldest_ms * ms > sample->region[i].lag_ns)
             sample->region[i].lag_ns = lag.oldest_ms * ms;
+        if (lag.p50_ms > 0)
+            medians[count++] = (uint64_t)(lag.p50_ms * 1e6);
+        sample->region[i].overflows += (uint32_t)lag.overflows;
     }
+    sample->region[i].median_lag_ns = numbers_median(medians, count);
 }
 
 void play_sample(struct play *play)

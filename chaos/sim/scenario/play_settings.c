@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Tells simulated Regions their read delays, and which of their zones are stopped. */
+/* Tells simulated Regions their read delays, their lag, and which of their zones are stopped. */
 
 #include "chaos/sim/scenario/play_internal.h"
 #include "region/core/router.h"
@@ -26,12 +26,35 @@ static void tell_zones(struct play *play, uint32_t node)
         sim_cluster_input(&play->cluster, node, &in);
 }
 
+static void tell_lag(struct play *play, uint32_t node)
+{
+    const struct scenario_cluster *cluster = &play->scenario->cluster;
+    struct buf rules cleanup(buf_deinit) = {0};
+    for (uint32_t to = 0; to < cluster->data_count; to++) {
+        const struct lag_rule rule = {.lag_ms = (uint32_t)(cluster->link[node][to].lag_ns / ms),
+                                      .to = cluster->region[to].id};
+        if (rule.lag_ms > 0)
+            buf_append(&rules, &rule, sizeof(rule));
+    }
+    for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
+        const struct scenario_fault *spec = fault->active.spec;
+        if (spec->verb != VERB_REPLICATION_LAG || !active_fault_on_region(&fault->active, node))
+            continue;
+        const struct lag_rule rule = {
+            .extra_ms = (uint32_t)(spec->delay_ns / ms),
+            .to = spec->to < cluster->region_count ? cluster->region[spec->to].id : 0};
+        buf_append(&rules, &rule, sizeof(rule));
+    }
+    sim_cluster_set_lag(&play->cluster, node, buf_view(&rules));
+}
+
 void play_settings_tell(struct play *play, uint32_t node)
 {
     if (!play->cluster.nodes[node].core || active_faults_paused(&play->active, node))
         return;
     tell_read_delay(play, node);
     tell_zones(play, node);
+    tell_lag(play, node);
 }
 
 void play_settings_print_stop(struct play *play, const struct play_fault *fault, struct buf *to)

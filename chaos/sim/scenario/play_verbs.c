@@ -193,6 +193,7 @@ static void observe_cut(struct play *play, struct play_fault *fault, uint32_t no
 static void observe_setting(struct play *play, struct play_fault *fault, uint32_t node)
 {
     bool applies = scenario_verb_has(fault->active.spec->verb, VERB_STOPS_PART) ||
+                   fault->active.spec->verb == VERB_REPLICATION_LAG ||
                    play->read_delays[node] == &fault->active ||
                    active_faults_moves_clock(&play->active, &fault->active, node);
     active_fault_observe(&fault->active, SIGN_CONFIRMED,
@@ -337,6 +338,7 @@ struct play_verb {
     VERB(CLOCK_STEP, MATCH(observe_setting))                                                       \
     VERB(CLOCK_STROBE, MATCH(observe_setting))                                                     \
     VERB(READ_DELAY, MATCH(observe_setting))                                                       \
+    VERB(REPLICATION_LAG, MATCH(observe_setting))                                                  \
     VERB(ZONE_STOP, MATCH(observe_setting))                                                        \
     VERB(METADATA_STOP, MATCH(observe_setting))                                                    \
     VERB(CLOCK_RESET, ACT(end_others))                                                             \

@@ -61,6 +61,8 @@ static void write_replay(const struct batch *batch, const struct sim_replay *rep
         buf_printf(to, "tidemark sim --mode %s", batch->subject->world->name);
     else
         write_scenario(batch->subject->scenario_file, to);
+    if (batch->options->realistic)
+        buf_append_text(to, " --realistic");
     buf_printf(to, " --first %" PRIu64 " --seeds 1", replay->seed);
     if (replay->faults != UINT64_MAX) {
         buf_append_text(to, " --faults ");

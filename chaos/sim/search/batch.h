@@ -18,6 +18,7 @@ struct batch_options {
     uint64_t faults, luck, operations_max; /* of a replay; else as in sim_replay_whole */
     bool whole;                            /* it is no replay: failures are made smaller */
     bool trace;
+    bool realistic;      /* the scenario has got the defaults of --realistic */
     bool twice;          /* each seed must come to the same end again */
     bool quiet;          /* nothing is printed, as JSON will be */
     const char *diagram; /* file; NULL: none */

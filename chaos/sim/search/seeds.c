@@ -10,6 +10,7 @@
 #include "chaos/cluster/config/config_scenario.h"
 #include "chaos/run/campaign/worker.h"
 #include "chaos/scenario/random.h"
+#include "chaos/scenario/realistic.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/scenario/play.h"
 #include "chaos/sim/search/trial.h"
@@ -39,6 +40,8 @@ static void write_options(const struct seeds_options *options, const struct sim_
         buf_printf(to, " --luck %" PRIu64, replay->luck);
     if (replay->operations_max != UINT64_MAX)
         buf_printf(to, " --operations %" PRIu64, replay->operations_max);
+    if (options->batch.realistic)
+        buf_append_text(to, " --realistic");
     if (options->batch.twice)
         buf_append_text(to, " --twice");
     if (options->plant != NULL)
@@ -106,6 +109,8 @@ static void run_scenario_seed(struct seeds *seeds, struct worker_turn *turn)
     struct buf error cleanup(buf_deinit) = {0};
     scenario_init(&scenario);
     check(scenario_read(&scenario, file, buf_view(&seeds->text), &error));
+    if (seeds->options->batch.realistic)
+        realistic_apply(&scenario.cluster);
     random_expand(&scenario, turn->run.seed);
     const struct subject subject = {.scenario = &scenario, .scenario_file = file, .of_share = true};
     if (play_accepts(&scenario, &error)) {

@@ -75,6 +75,14 @@ void numbers_sort_together(uint64_t *keys, uint64_t *values, uint32_t count);
 /* Of sorted values, by nearest rank; 0 if there are none. quantile in millionths. */
 uint64_t numbers_quantile(const uint64_t *values, size_t count, uint32_t millionths);
 
+/* Sorts the values, and returns their median; 0 if there are none. */
+static inline uint64_t numbers_median(uint64_t *values, size_t count)
+{
+    if (count > 1)
+        numbers_sort(values, count);
+    return numbers_quantile(values, count, 500000);
+}
+
 /* Packs a time that was measured of an operation together with its `peers`. Such numbers sort by
  * their times, which end at two years. */
 static inline uint64_t numbers_weigh(uint64_t ns, const struct history_op *op)

@@ -163,10 +163,12 @@ struct evidence_sample {
         uint32_t leads;          /* groups that it leads (strong) */
         uint64_t pending;        /* writes that some other Region lacks (eventual) */
         uint64_t lag_ns;         /* age of the oldest of them */
+        uint64_t median_lag_ns;  /* of its writes that arrived in the last minute; 0: unknown */
         int64_t clock_offset_ns; /* against the harness */
         uint64_t conflicts;      /* rows of its ledger */
         uint64_t resident_bytes; /* of its process; 0: unknown */
         uint32_t descriptors;
+        uint32_t overflows; /* as in struct replication_lag, since its process began */
     } region[SCENARIO_REGIONS_MAX];
 };
 

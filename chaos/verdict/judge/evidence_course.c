@@ -170,7 +170,7 @@ void evidence_fault_begin(struct evidence_fault *record, struct arena *arena,
                                       .scope = copy_scope(fault, arena),
                                       .from_ns = fault->began_ns,
                                       .evidence = ""};
-    if (spec->verb == VERB_LINK_DELAY)
+    if (spec->verb == VERB_LINK_DELAY || spec->verb == VERB_REPLICATION_LAG)
         record->setting = spec->delay_ns / 1000000;
     evidence_fault_aim(record, arena, faults, fault);
 }

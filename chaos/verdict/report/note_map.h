@@ -138,6 +138,12 @@ NOTE(STALE_READS, WARNING, "Stale",
 NOTE(DAX_HITS, FIGURE, "DAX", "It answered {count} read[|s]<, of which {doubtful} may be stale>.")
 NOTE(DAX_STALE, WARNING, "DAX", "{count} of its answers missed a write that was replicated or went "
      "around it.< The oldest missed write was {age} old.>")
+NOTE(ASSUMED, FIGURE, "Assumed", "Round trips {round_trips}<, replication lag {lag}>"
+     "< (measured median {median_lag})>."
+     "< AWS takes about a second: use --realistic{-unrealistic}.>"
+     "< AWS takes about a second: set `realistic: true`{-unrealistic_scenario}.>")
+NOTE(LAG_OVERFLOW, WARNING, "Assumed", "The backlog of {regions} exceeded log-bytes-max, so it "
+     "arrived early, by snapshot.", "Raise that limit, or shorten the lag.")
 NOTE(AWS_SERVICE, FIGURE, "AWS", "{event}")
 NOTE(AWS_TROUBLE, WARNING, "AWS", "{event}")
 NOTE(COMMAND_MET_FAULT, WARNING, "Faults", "{event}")

@@ -46,6 +46,8 @@ static void add_lines(struct overview *overview, const json_t *all_notes, bool j
                          json_get_text(note, "text"));
         else if (json_get_flag(note, "caveat")) /* the banner points to it */
             json_array_append_new(notes, as_remark(note));
+        else if (note_has(note, "code", "assumed"))
+            overview->assumed = json_get_text(note, "text");
         else if (!note_has(note, "code", "table_row") && !note_has(note, "code", "more_table_rows"))
             json_array_append(notes, note);
     json_t *lines cleanup(json_decrefp) =

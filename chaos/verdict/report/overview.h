@@ -21,6 +21,7 @@ struct overview {
     struct phrase origin; /* the kind of report, and its date */
     struct overview_verdict verdict;
     struct buf reason;
+    const char *assumed; /* the links' round trips and lag; may be NULL */
     struct phrase events_heading;
     json_t *headline, *remarks, *events, *targets;
     json_t *details;       /* a page has them below its chart; Markdown has only their warnings */

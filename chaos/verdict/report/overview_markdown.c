@@ -75,6 +75,8 @@ void overview_markdown(const struct overview *overview, struct buf *to)
     if (json_array_size(overview->rows) > 0)
         put_table(overview, to);
     put_list("Overall", overview->headline, to);
+    if (overview->assumed != NULL)
+        put_text("\n**Assumed**: ", bytes_text(overview->assumed), "\n", to);
     put_list("Remarks", overview->remarks, to);
     put_list(overview->events_heading.text, overview->events, to);
     put_list("Targets", overview->targets, to);

@@ -122,6 +122,8 @@ void report_summarize(struct outcome *outcome)
     summary_missing(&summary);
     summary.topic = "service";
     summary_homes(&summary);
+    summary.topic = "links";
+    summary_links(&summary);
     summary.topic = "verdict";
     summary_verdict(&summary);
 

@@ -43,6 +43,7 @@ void summary_accounting(struct summary *summary);
 void summary_risk(struct summary *summary);
 void summary_missing(struct summary *summary);
 void summary_homes(struct summary *summary);
+void summary_links(struct summary *summary);
 /* It comes last, because it looks for caveats among the notes. */
 void summary_verdict(struct summary *summary);
 

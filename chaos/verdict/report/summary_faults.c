@@ -80,7 +80,7 @@ static uint64_t back_ns(const struct outcome *outcome, const struct evidence_fau
 static uint64_t delay_ns(const struct outcome *outcome, const struct evidence_fault *fault)
 {
     const struct scenario_fault *asked = scenario_find_fault(outcome->scenario, fault->id);
-    if (fault->verb != VERB_LINK_DELAY || fault->amended)
+    if ((fault->verb != VERB_LINK_DELAY && fault->verb != VERB_REPLICATION_LAG) || fault->amended)
         return 0;
     return outcome->evidence->unscripted ? fault->setting * 1000000
            : asked != NULL               ? asked->delay_ns

@@ -21,7 +21,8 @@ EXAMPLE = Path(ROOT, "docs/examples/tenants")
 
 # Each edit is a file, a text in it, and the replacement.
 LONG_SETTLE = "cluster.yaml", "settle: 0s", "settle: 10m"  # outlasts the test, also on a busy machine
-SLOW_LINK = "cluster.yaml", "600ms", "2s"  # outlasts the time from fence to switch, also on a busy machine
+# This delay outlasts the time from fence to switch, also on a busy machine.
+SLOW_LINK = "cluster.yaml", "realistic: true", "links: {default: {rtt: 20ms}, us-east-1<->eu-west-1: {rtt: 2s}}"
 NO_MOVE = "router.mjs", "this.#homes[tenant] = to;", ";"
 NO_FAILBACK = "router.mjs", "return;", "this.#homes[tenant] = region; return;"
 ONE_REGION = "router.mjs", "[this.#homes[tenant], ", f"['{USA}', "

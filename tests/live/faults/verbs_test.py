@@ -105,6 +105,8 @@ class Faults(ClusterTest):
             "link.corrupt": ({**LINK, "percent": 100}, hits),
             "replication.pause": (here, lambda: self.client().put(self.table, pk="held") is not None and
                                   self.client(EUROPE).get(self.table, pk="held") is None and toxics()),
+            "replication.lag": ({**here, "delay": "1h"}, lambda: self.write() is not None and any(
+                peer["oldest_ms"] > 100 for table in self.own("status")["tables"] for peer in table["replication"])),
             "link.blackhole": (LINK, grown("blocked_bytes")),
             "link.cut": (LINK, lambda: self.link()["state"] == "cut"),
             "link.flap": ({**LINK, "period": "200ms"}, lambda: self.link()["state"] == "up"),

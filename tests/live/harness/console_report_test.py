@@ -101,7 +101,7 @@ class Panel(unittest.TestCase):
         report = self.see_note("3 writes .*: bad", "0: ", "lost_items", count=3)
         self.assertEqual([text for _, text, _ in self.rows],
                          [note["text"].replace("`", "") for note in report["notes"] if note["part"] != "verdict"])
-        self.assertEqual([label for label, _, _ in self.rows[-3:]], ["Writes", "Lost", ""])
+        self.assertEqual([label for label, _, _ in self.rows[-4:]], ["Writes", "Lost", "", "Assumed"])
         self.assertIn("<b>c", self.browser.text("#missing"))
         self.cluster.client(EUROPE).put("orders", pk="past the front door")
         self.see_note("3 writes .*: bad", "0: ", "direct_writes")

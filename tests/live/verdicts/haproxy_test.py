@@ -63,7 +63,7 @@ class BehindHaproxy(unittest.TestCase):
         self.cluster.command("wait", "converged")
         report = self.cluster.command("report", "--json", "--missing", "0")
         self.assertEqual(notes.codes(report), ["failover_none", "lost", "overwritten", "no_fault", "slowest_write",
-                                               "accounting", "at_risk", "limit_kept", "passed"])
+                                               "accounting", "at_risk", "assumed", "limit_kept", "passed"])
         notes.one(report, "accounting", writes=5, kept=5)
         self.assertEqual([report["figures"][name] for name in ("error_rate", "unretried", "repeated_writes")], [0] * 3)
 

@@ -6,6 +6,7 @@ The truth comes from the test's own record, lib/write_record.py. Each report mus
 neither healing the links nor moving all clocks may change an exact count. Even seeds are *plain*: they use only the
 front door, one start of `up`, and no client that resets its connection. At most 2 % of their reports may be unknown.
 A seed repeats its choices, but not the kernel's timing.
+With --lag, the links have replication lag, and faults and reports come while the last write is still waiting.
 """
 
 import argparse
@@ -122,11 +123,12 @@ def check_accounting(report, writes, converged):
 class Trial:
     """One seed on one cluster. A step that does not apply in the present state does nothing."""
 
-    def __init__(self, seed, data):
+    def __init__(self, seed, data, config):
         self.seed, self.draw, self.plain = seed, random.Random(seed), seed % 2 == 0
         self.regions = REGIONS[:self.draw.choice((2, 3))]
         self.links = list(itertools.permutations(self.regions, 2))
-        self.cluster = Cluster(self.regions, data=data, options=OPTIONS)
+        self.lags, self.options = bool(config), OPTIONS + (("--config", config) if config else ())
+        self.cluster = Cluster(self.regions, data=data, options=self.options)
         # Most seeds have one complication only. Its doubt could otherwise cover up a wrong count from another.
         complications = ("own ports", "resetting clients", "restarts")
         self.complications = [] if self.plain else self.draw.sample(complications, self.draw.choice((1, 1, 1, 2, 3)))
@@ -406,7 +408,7 @@ class Trial:
             self.cluster.lose_disk(region)
             self.note_lost_disk(region)
         self.steps.append("start `up`")
-        self.cluster = Cluster(self.regions, data=self.cluster.data, options=OPTIONS).start()
+        self.cluster = Cluster(self.regions, data=self.cluster.data, options=self.options).start()
         self.forget_faults()
         self.save_baseline()
         self.check(converged=True)
@@ -425,10 +427,13 @@ class Trial:
                    self.wipe: 3, self.bring_one_back: 9, self.recover: 3, self.move_one_clock: 2,
                    self.move_all_clocks: 3, self.change_replicas: 3, self.reset: 1,
                    self.restart_up: 5 * ("restarts" in self.complications)}
-        for number, step in enumerate(self.draw.choices(list(weights), list(weights.values()), k=STEPS)):
+        steps = self.draw.choices(list(weights), list(weights.values()), k=STEPS)
+        hasty = (self.check, self.cut, self.stop_region, self.crash, self.wipe) if self.lags else ()
+        for number, (step, following) in enumerate(itertools.zip_longest(steps, steps[1:])):
             self.draw.seed(f"{self.seed} {number}")  # a step that timing has changed does not shift the later draws
             step()
-            self.settle()
+            if step != self.write or following not in hasty:
+                self.settle()
             if not any(table.members for table in self.tables):  # nothing is left to write to
                 self.check()
                 self.recover()
@@ -440,15 +445,17 @@ class Trial:
         self.cluster.stop()
 
 
-def play_seed(seed, verbose):
+def play_seed(seed, verbose, lag):
     """Runs one seed, and gives its trial and whether it failed."""
-    with tempfile.TemporaryDirectory(prefix="tidemark-truth-") as data:
-        trial, failure = Trial(seed, data), ""
+    with tempfile.TemporaryDirectory(prefix="tidemark-truth-") as data, tempfile.NamedTemporaryFile("w") as config:
+        print(json.dumps({"links": {"default": {"lag": lag}}}), file=config, flush=True)
+        trial, failure = Trial(seed, data, lag and config.name), ""
         try:
             trial.play()
         except Exception:
             failure = (f"The last report:\n{trial.report.get('text')}\naccounting: {trial.report.get('accounting')}\n"
-                       f"{traceback.format_exc()}Replay: TIDEMARK_BUILD={BUILD} {__file__} --seed {seed} --verbose\n")
+                       f"{traceback.format_exc()}Replay: TIDEMARK_BUILD={BUILD} {__file__} --seed {seed} --verbose"
+                       f"{' --lag ' + lag if lag else ''}\n")
         finally:
             trial.cluster.stop(check=False)
             del trial.cluster  # closes its clients, as the trial is kept for the summary
@@ -482,12 +489,13 @@ def main():
     parser.add_argument("--seeds", type=int, help="how many seeds to run (6, or 1 with --seed)")
     parser.add_argument("--at-once", type=int, default=1, help="how many clusters run side by side")
     parser.add_argument("--plain", action="store_true", help="run only plain seeds")
+    parser.add_argument("--lag", help="the replication lag of all links, such as 60ms")
     parser.add_argument("--verbose", action="store_true", help="print the steps of passing seeds too")
     options = parser.parse_args()
     first, count = (1, 6) if options.seed is None else (options.seed, 1)
     seeds = itertools.count(first + first % 2, 2) if options.plain else itertools.count(first)
     with concurrent.futures.ThreadPoolExecutor(options.at_once) as pool:
-        results = list(pool.map(lambda seed: play_seed(seed, options.verbose),
+        results = list(pool.map(lambda seed: play_seed(seed, options.verbose, options.lag),
                                 itertools.islice(seeds, options.seeds or count)))
     plain = [trial for trial, _ in results if trial.plain]
     summarize("plain", plain)

@@ -64,7 +64,7 @@ class Outputs(Reports):
         printed = self.do("report", *limits, "--out", str(page), status=1)
         self.assertEqual([note["code"] for note in report["notes"] if note["part"] != "timeline"],
                          ["failover", "lost", "overwritten", "wait", "errors", "accounting", "lost_items", "items_now",
-                          "full_list", "limit_kept", "limit_broken", "limits_broken"])
+                          "full_list", "assumed", "limit_kept", "limit_broken", "limits_broken"])
         notes.one(report, "fault", verb="disk.wipe", regions=[USA])
         notes.one(report, "lost_items", table="orders", count=4, keys=[HOSTILE.replace("\x1b", "�"), "b", "c"],
                   more=1)
@@ -140,7 +140,7 @@ class Times(Reports):
         report = self.report()
         self.assertEqual(notes.codes(report),
                          ["failover_none", "lost", "overwritten", "no_fault", "slowest_write", "accounting", "at_risk",
-                          "passed"])
+                          "assumed", "passed"])
         self.assertEqual(notes.one(report, "slowest_write")["duration"], report["figures"]["failover"])
 
     def test_a_late_return_is_no_wait_of_a_client(self):
@@ -155,7 +155,7 @@ class Times(Reports):
             (self.europe if number < 14 else self.usa).put("orders", pk=f"c{number}")
         report = self.report()
         self.assertEqual([note["label"] for note in report["notes"] if note["part"] == "figures"],
-                         ["Failover", "Errors", "Writes", "At risk"])
+                         ["Failover", "Errors", "Writes", "At risk", "Assumed"])
         self.assertEqual(notes.one(report, "failover")["duration"], report["figures"]["failover"])
 
     def test_idle_time_is_a_range_with_its_reason(self):

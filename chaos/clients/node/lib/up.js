@@ -143,7 +143,7 @@ function tableBody(files, { items = {}, parameters = {} }) {
 function argumentsOf(options) {
   const { regions, witnesses, onlyRegions, tables = [], config = [], data = [], s3 = [], limits = {}, durability,
     clock, seed, capacity, transitions, auth = [], logLevel, tls, peerTls, restartCrashed, store, storeName,
-    copies, account, args = [], ...rest } = options;
+    copies, account, realistic, args = [], ...rest } = options;
   const values = {
     regions,
     witness: witnesses,
@@ -173,6 +173,7 @@ function argumentsOf(options) {
     ...(onlyRegions ? ['--only-regions'] : []),
     ...(restartCrashed ? ['--restart-crashed'] : []),
     ...(peerTls ? ['--peer-tls'] : []),
+    ...(realistic ? ['--realistic'] : []),
     ...[args].flat(),
   ];
 }

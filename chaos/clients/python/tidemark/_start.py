@@ -38,7 +38,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
           copies: Literal[1, 3] | None = None, account: Iterable[str] = (), homes: Mapping[str, Homes] | None = None,
           capacity: Literal["off", "declared", "ranges"] | None = None, transitions: str | None = None,
           log_level: Literal["debug", "info", "warn", "error"] | None = None, args: Iterable[str] = (),
-          tls: bool | StrPath = False, peer_tls: bool = False, restart_crashed: bool = False,
+          tls: bool | StrPath = False, peer_tls: bool = False, restart_crashed: bool = False, realistic: bool = False,
           programs: StrPath | None = None, timeout: float = TIMEOUT) -> Cluster:
     """Starts a cluster on free ports. It ends with `stop()`, with its `with` block, or with this process.
 
@@ -74,6 +74,7 @@ def start(*, regions: Iterable[str] = (), witnesses: Iterable[str] = (), only_re
     options += ["--only-regions"] if only_regions else []
     options += ["--restart-crashed"] if restart_crashed else []
     options += ["--peer-tls"] if peer_tls else []
+    options += ["--realistic"] if realistic else []
     options += list_of(args)
     if under_command():
         cluster = _borrow(regions, options, programs, timeout)

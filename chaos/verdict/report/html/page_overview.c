@@ -70,6 +70,8 @@ void page_overview(struct page *page, const struct overview *overview)
         page_fact(page, json_get_text(line, "label"), json_get_text(line, "text"));
     page_put(page, "</dl>\n");
     page_lines(page, "headline", overview->remarks);
+    if (overview->assumed != NULL)
+        page_put(page, "<p id=\"assumed\" class=\"muted\">Assumed: %s</p>\n", overview->assumed);
     page_put(page, "<div class=\"columns\">\n");
     put_side(page, overview->events_heading.text, "timeline", overview->events);
     put_side(page, "Targets", "limits", overview->targets);

@@ -158,7 +158,8 @@ static const struct line_field sample_fields[] = {
     {OF_SAMPLE(leads), .type = LINE_U32},       {OF_SAMPLE(pending), .type = LINE_U64},
     {OF_SAMPLE(lag_ns), .type = LINE_U64},      {OF_SAMPLE(clock_offset_ns), .type = LINE_I64},
     {OF_SAMPLE(conflicts), .type = LINE_U64},   {OF_SAMPLE(resident_bytes), .type = LINE_U64},
-    {OF_SAMPLE(descriptors), .type = LINE_U32}, {0},
+    {OF_SAMPLE(descriptors), .type = LINE_U32}, {OF_SAMPLE(median_lag_ns), .type = LINE_U64},
+    {OF_SAMPLE(overflows), .type = LINE_U32},   {0},
 };
 
 static const struct line_field row_fields[] = {

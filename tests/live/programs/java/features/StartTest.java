@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -47,6 +48,14 @@ class StartTest {
     fails(TidemarkException.class, "not ready", Tidemark.builder().timeout(Duration.ofMillis(300))
         .args("--regions=" + USA, "--service=sleep 600")::build);
     fails(IllegalArgumentException.class, "no address", () -> Tidemark.builder().attach("127.0.0.1:1/v1"));
+  }
+
+  @Test
+  void realisticLinksLag() {
+    try (Tidemark cluster = Tidemark.builder().regions(USA, EUROPE).realistic().build()) {
+      assertEquals(600, cluster.request("GET", "/v1/links").asList().get(0).get("lag_ms").asLong());
+      cluster.fault("replication.lag", Map.of("region", USA, "delay", Duration.ofHours(1))).close();
+    }
   }
 
   @Test

@@ -73,6 +73,11 @@ public final class ClusterBuilder<T extends Cluster> {
     return this;
   }
 
+  /** Gives the links round trips and replication lag as on AWS. */
+  public ClusterBuilder<T> realistic() {
+    return args("--realistic");
+  }
+
   /** Adds any arguments of {@code tidemark up}, such as {@code --clock=wall}. */
   public ClusterBuilder<T> args(String... arguments) {
     args.addAll(List.of(arguments));

@@ -402,7 +402,9 @@ static void on_heard(struct watch_wait *wait, bool heard)
     for (uint32_t i = 0; i < job->tables.count; i++) {
         if (knows_table(report, job->tables.at[i]))
             continue;
-        refuse(job, 404, "table: no table of this name is judged in this cluster");
+        control_refuse(steal(&job->request), 404,
+                       "table: no table of this name is judged in this cluster: %s",
+                       job->tables.at[i]);
         end_job(report);
         return;
     }

@@ -100,6 +100,13 @@ NOTE(STOOD_STILL, WARNING, "Failover", "Tidemark itself stood still for {duratio
 NOTE(REGION_UNUSED, FIGURE, "Failover", "The program sent no request to {regions}.")
 NOTE(STOP_UNTRIED, CAVEAT, "Untested", "No request was sent during {verb}< in {regions}>.",
      "Keep the program sending requests during the fault, or let the fault last longer.")
+NOTE(FAILBACK_UNSEEN, CAVEAT, "Untested", "After {home} was back, the writes of table {table} were "
+     "not seen to return there.", "Let the program write until the Region takes writes again and "
+     "the settle time is over. To require a failback, expect `routed`.")
+NOTE(FAILED_OVER_IN_PART, CAVEAT, "Failover",
+     "{-waited}Some writes moved to another Region, but others waited for the end of the outage.")
+NOTE(NO_FAILOVER_UNUSED, CAVEAT, "Untested",
+     "Table {table} is excused from failing over, but took no write.", "Check its name.")
 NOTE(NO_LEADER, FIGURE, "No leader", "A partition of strong table {table} had no leader for "
      "{duration}<, and still has none{-open}>. While two members reach each other, that time is "
      "Tidemark's own election, and does not predict AWS's.")
@@ -485,11 +492,12 @@ NOTE(LIMIT_UNKNOWN, LIMIT, "", "UNKNOWN<: {figure}>")
 NOTE(PASSED, VERDICT, "", "all checks passed<, and {count} limit[ was|s were] met>")
 NOTE(WARNED, VERDICT, "", "<thresholds met{-count}><no threshold was set{-none}>")
 NOTE(UNLIMITED, VERDICT, "", "{-count}<{lost} write[ was|s were] lost>< and {-both}><{overwritten} "
-     "write[ was|s were] overwritten>", "To fail on missing writes, add {limit}.")
+     "write[ was|s were] overwritten>", "To fail on missing writes, add {limit}, for all tables.")
 NOTE(UNLIMITED_TORN, VERDICT, "", "{count} transaction[ was|s were] torn")
 NOTE(UNLIMITED_RESURRECTED, VERDICT, "", "{count} deleted item[|s] came back")
 NOTE(UNLIMITED_GRANTED, VERDICT, "", "conditions did not protect {count} item[|s]")
 NOTE(UNLIMITED_REPEATED, VERDICT, "", "{count} write[|s] took effect twice")
+NOTE(UNLIMITED_UNRETRIED, VERDICT, "", "{count} failed write[|s] had no retry")
 NOTE(UNLIMITED_STRAYS, VERDICT, "", "{count} write[|s] missed [its|their] home Region")
 NOTE(UNLIMITED_HANDLED_TWICE, VERDICT, "", "a function handled {count} change[|s] twice")
 NOTE(UNLIMITED_HANDLED_LOST, VERDICT, "", "a function handled {count} lost change[|s]")

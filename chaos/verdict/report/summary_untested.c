@@ -3,6 +3,8 @@
  */
 
 #include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/judge/untested.h"
 #include "chaos/verdict/report/summary.h"
 
@@ -44,12 +46,40 @@ static void add_stall(struct summary *summary)
         note_add(summary, NOTE_STOOD_STILL, note_duration(total_ns));
 }
 
+/* Warns of what a drill's own thresholds let pass. A program has no strays if it stops writing, or
+ * if the run ends within the settle time. */
+static void add_drill_warnings(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct scenario_texts excused = outcome->scenario->workload.no_failover;
+    if (!judge_has_threshold(outcome, METRIC_FAILED_OVER))
+        return;
+    for (uint32_t i = 0; i < excused.count; i++)
+        note_add(summary, NOTE_NO_FAILOVER_UNUSED,
+                 measure_find_table(outcome, excused.at[i])->written ? NULL : excused.at[i]);
+    if (!has_met_threshold(outcome, METRIC_FAILED_OVER))
+        return;
+    note_add(summary, NOTE_FAILED_OVER_IN_PART,
+             excused.count == 0 && outcome->failover.time.least.ended_by_repair &&
+                 outcome->failover.time.least.ns > RTO_HUNG_NS);
+    if (!has_met_threshold(outcome, METRIC_STRAYS) || judge_has_threshold(outcome, METRIC_ROUTED))
+        return;
+    const struct routing routing = routing_judge(outcome, NULL);
+    const struct routing_finding *found = &routing.first[ROUTING_RETURN_UNWRITTEN];
+    if (found->table == NULL && range_is_open(measure(outcome, METRIC_FAILBACK)))
+        found = &routing.first[ROUTING_RETURN_SETTLING];
+    if (found->table != NULL)
+        note_add(summary, NOTE_FAILBACK_UNSEEN, facts_region(outcome, found->home),
+                 found->table->name);
+}
+
 void summary_untested(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
     const struct user_hidden *hidden = &outcome->users.hidden;
     bool outage_met = has_met_threshold(outcome, METRIC_USER_OUTAGE);
     add_stall(summary);
+    add_drill_warnings(summary);
     if (outage_met || has_met_threshold(outcome, METRIC_USER_ERROR_RATE))
         note_add(summary, NOTE_ERRORS_HIDDEN, hidden->count, facts_region(outcome, hidden->region));
     if (!outcome_is_program(outcome) || outcome->evidence->fault_count == 0 ||

@@ -138,6 +138,8 @@ static void add_damage(struct summary *summary)
     note_add(summary, NOTE_UNLIMITED_RESURRECTED, count_uncovered(outcome, METRIC_RESURRECTED));
     note_add(summary, NOTE_UNLIMITED_GRANTED, count_uncovered(outcome, METRIC_GRANTED_TWICE));
     note_add(summary, NOTE_UNLIMITED_REPEATED, count_uncovered(outcome, METRIC_REPEATED_WRITES));
+    if (outcome_is_program(outcome)) /* a built-in workload never retries */
+        note_add(summary, NOTE_UNLIMITED_UNRETRIED, count_uncovered(outcome, METRIC_UNRETRIED));
     note_add(summary, NOTE_UNLIMITED_STRAYS, count_uncovered(outcome, METRIC_STRAYS));
     note_add(summary, NOTE_UNLIMITED_HANDLED_TWICE, count_uncovered(outcome, METRIC_HANDLED_TWICE));
     note_add(summary, NOTE_UNLIMITED_HANDLED_LOST, count_uncovered(outcome, METRIC_HANDLED_LOST));

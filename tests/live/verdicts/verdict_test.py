@@ -27,18 +27,21 @@ TABLES = {"Resources": {name: {"Type": "AWS::DynamoDB::GlobalTable", "Properties
     "StreamSpecification": {"StreamViewType": "NEW_AND_OLD_IMAGES"},
     "Replicas": [{"Region": region} for region in regions]}}
     for name, regions in (("orders", (USA, EUROPE)), ("carts", (USA, EUROPE)), ("local", (USA,)))}}
-# Each argument is a step: "TABLE KEY" is a write in the USA, a number is a pause, and the rest are commands.
+# Each argument is a step: "TABLE KEY" is a write, in the USA unless a Region follows. A number is a pause, and the
+# rest are commands.
 PROGRAM = f"""
-import os, subprocess, sys, time
+import contextlib, os, subprocess, sys, time
 sys.path.insert(0, {str(Path(ROOT, "tests/live"))!r})
 environment = dict(os.environ)
 os.environ["TIDEMARK_BUILD"] = {str(Path(TIDEMARK).parent)!r}
-from lib.cluster import Client
+from lib.cluster import ApiError, Client, Unknown
 for words in map(str.split, sys.argv[1:]):
     if len(words) == 1:
         time.sleep(float(words[0]))
     elif words[0] in ("orders", "carts", "local"):
-        Client({USA!r}, int(environment["TIDEMARK_ENDPOINT"].rpartition(":")[2])).put(words[0], pk=words[1])
+        with contextlib.suppress(ApiError, Unknown):
+            port = int(environment["TIDEMARK_ENDPOINT"].rpartition(":")[2])
+            Client([*words, {USA!r}][2], port).put(words[0], pk=words[1])
     else:
         subprocess.run([{str(TIDEMARK)!r}, *words], env=environment, check=True)
 """
@@ -162,10 +165,11 @@ class LiveReports(Outputs):
 
 
 class Runs(Outputs):
-    def play(self, conclusion, expect, *steps, phases=()):
+    def play(self, conclusion, expect, *steps, phases=(), excused=(), **more):
         scenario = {"name": "run", "expect": expect, "workload": {"exec": [sys.executable, "-Bc", PROGRAM, *steps]},
                     "cluster": {"durability": "os", "regions": [USA, EUROPE], "tables": ["tables.json"]},
-                    "phases": phases or [{"name": "all", "for": "5m"}]}
+                    "phases": phases or [{"name": "all", "for": "5m"}], **more}
+        scenario["workload"].update({"no_failover": excused} if excused else {})
         if phases is WIPE:  # the loss of a whole table would fail the run
             (self.folder / "tables.json").write_text(
                 json.dumps({"Resources": {name: TABLES["Resources"][name] for name in ("orders", "carts")}}))
@@ -206,6 +210,19 @@ class Runs(Outputs):
     def test_an_outage_that_no_other_region_saw_is_unknown(self):
         report = self.play("unknown", {"stranded_count": 0}, "orders a", f"region kill {EUROPE}", *OUTAGE)
         self.assertEqual(notes.doubts(report, "stranded_count"), ["downtime_unseen"])
+
+    def test_what_a_drill_lets_pass_is_a_warning(self):
+        kill, _, restart = OUTAGE
+        report = self.play("warning", {"failed_over": True, "strays": 0}, "orders a", "carts a", kill, "orders dropped",
+                           f"orders b {EUROPE}", "orders c", "1.1", restart, "orders c",
+                           homes=dict.fromkeys(("orders", "carts"), {"rules": [USA]}))
+        notes.one(report, "unlimited_unretried", count=1)
+        notes.one(report, "failed_over_in_part")
+        notes.one(report, "failback_unseen", table="carts", home=USA)
+
+    def test_a_mistyped_table_without_failover_is_named(self):
+        report = self.play("unknown", {"failed_over": True}, "orders a", excused=["orders", "cards"])
+        self.assertEqual([note["table"] for note in notes.every(report, "no_failover_unused")], ["cards"])
 
     def test_a_drill_judges_the_stranded_writes_unless_the_disk_is_lost(self):
         (self.folder / "homes.json").write_text(json.dumps({"homes": {"orders": {"rules": [USA]}}}))

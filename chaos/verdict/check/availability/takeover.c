@@ -41,18 +41,18 @@ static struct takeover_time time_in_vain(const struct takeover_outage *outage,
 }
 
 /* When the clients of this tally had left its Region at the latest. After `settle` their writes are
- * called strays, so a later stray may be theirs. RTO_UNKNOWN: no write at home came after them. */
+ * called strays, so a later stray may be theirs. RTO_UNKNOWN: no write of that table at home came
+ * after them. */
 static uint64_t left_by_ns(const struct takeover_counts *counts, const struct takeover_tally *away)
 {
     uint64_t left_ns = away->last_ns, home_ns = 0;
     for (uint32_t i = 0; i < counts->tally_count; i++) {
         const struct takeover_tally *tally = &counts->tallies[i];
-        if (tally->home != away->home)
+        if (tally->home != away->home || strcmp(tally->table, away->table) != 0)
             continue;
         if (tally->class == HOME_AT_HOME || tally->class == HOME_FORWARDED)
             numbers_raise(&home_ns, tally->last_ns);
-        if (tally->class == HOME_STRAY && tally->region == away->region &&
-            strcmp(tally->table, away->table) == 0)
+        if (tally->class == HOME_STRAY && tally->region == away->region)
             numbers_raise(&left_ns, tally->last_ns);
     }
     return home_ns >= left_ns ? left_ns : RTO_UNKNOWN;

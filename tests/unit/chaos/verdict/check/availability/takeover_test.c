@@ -58,6 +58,9 @@ static void a_failback_needs_a_later_write_at_home(void **state)
     assert_true(is(measure().failback, 40, 40));
     note(HOME_STRAY, 1, 250, 300, 0);
     assert_true(is(measure().failback, 40, 100));
+    tallies[0].table = "another";
+    assert_true(is(measure().failback, 40, RTO_UNKNOWN));
+    tallies[0].table = "orders";
     tallies[0].last_ns = 99;
     assert_true(is(measure().failback, 40, RTO_UNKNOWN));
 }

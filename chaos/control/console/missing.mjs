@@ -13,7 +13,7 @@ const HARMLESS_EVENTS = new Set(["leader", "follower", "stream", "homes"]);
 /**
  * @typedef {{label: string, text: string, tone: string, code?: string, part?: string, advice?: string,
  *   table?: string, keys?: string[], exact_keys?: string[],
- *   count?: number | {at_least: number?}, duration?: number | {at_least: number?}}} Note
+ *   total?: number | {at_least: number?}, duration?: number | {at_least: number?}}} Note
  * @typedef {{counts: {doubtful: number?}, judged_writes: number, until_ms: number, notes: Note[]}} Report
  * @typedef {import("./traffic.mjs").Second} Second
  */
@@ -22,9 +22,9 @@ const HARMLESS_EVENTS = new Set(["leader", "follower", "stream", "homes"]);
 const isHeadline = (note) => note.part === "headline" && note.tone === "plain";
 
 /** Only a figure that is known and up to date has no tone. @type {(note: Note, outdated: boolean) => string} */
-function toneOf({ code, count, duration }, outdated) {
-  if (code === "failover_endless" || (typeof count === "object" ? count.at_least : count) > 0) return "bad";
-  return !outdated && (code === "failover_none" || typeof (count ?? duration) === "number") ? "" : "quiet";
+function toneOf({ code, total, duration }, outdated) {
+  if (code === "failover_endless" || (typeof total === "object" ? total.at_least : total) > 0) return "bad";
+  return !outdated && (code === "failover_none" || typeof (total ?? duration) === "number") ? "" : "quiet";
 }
 
 /** Returns a note's text, with a link for each key that it lists. @type {(note: Note) => (Node | string)[]} */

@@ -298,7 +298,7 @@ class Long(KeyTest):
         self.cluster.command("heal")
         self.refused("NotFoundException", "", self.call, "cancelKeyDeletion", KeyId=key)
         report = self.report("--rpo", "0", status=1)
-        notes.one(report, "lost_unknown")
+        notes.one(report, "lost", total={"at_least": 1, "at_most": None, "text": "at least 1"})
         self.assertIn("KMS key is deleted", notes.one(report, "key_lost")["why"])
 
     def test_a_strong_replica_stays_lost_after_seven_days(self):

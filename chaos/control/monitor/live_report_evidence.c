@@ -19,10 +19,23 @@ static const char *copy_text(struct evidence *evidence, const char *text)
     return text == NULL ? NULL : bytes_copy_text(&evidence->arena, bytes_text(text));
 }
 
-/* A fault that began before the span keeps its true beginning. */
-static void copy_faults(const struct cluster *cluster, const struct evidence *record,
-                        struct evidence *evidence)
+/* Whether the fault delays one table, which no Region has ever had. */
+static bool lags_no_table(const struct replica_history *replicas,
+                          const struct evidence_fault *fault)
 {
+    struct bytes name = bytes_text(fault->scope != NULL ? fault->scope : "");
+    if (fault->verb != VERB_REPLICATION_LAG || !text_take_prefix(&name, "table "))
+        return false;
+    const struct replica_table *table = replicas->tables;
+    while (table != NULL && !bytes_is(name, table->name))
+        table = table->hh.next;
+    return table == NULL;
+}
+
+/* A fault that began before the span keeps its true beginning. */
+static void copy_faults(const struct live_report_config *config, struct evidence *evidence)
+{
+    const struct evidence *record = config->record;
     for (uint32_t i = 0; i < record->fault_count; i++) {
         const struct evidence_fault *fault = &record->faults[i];
         if ((fault->to_ns != 0 && fault->to_ns < evidence->began_ns) || fault->refused)
@@ -32,9 +45,10 @@ static void copy_faults(const struct cluster *cluster, const struct evidence *re
         copy->id = copy_text(evidence, fault->id);
         copy->target = copy_text(evidence, fault->target);
         copy->scope = copy_text(evidence, fault->scope);
-        char *effect cleanup(text_release) = inject_copy_evidence(cluster, fault);
+        char *effect cleanup(text_release) = inject_copy_evidence(config->control->cluster, fault);
         copy->evidence = copy_text(evidence, effect);
-        copy->effective |= fault->to_ns == 0; /* a run finds that out at the fault's end */
+        if (fault->to_ns == 0) /* other signs of an effect come only at the fault's end */
+            copy->effective = !lags_no_table(watch_history(config->watch), fault);
     }
 }
 
@@ -342,7 +356,7 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     copy_incidents(config->control->cluster, evidence);
     if (evidence->recent)
         evidence->past_ms = find_past_ms(config->control->cluster, evidence->began_wall_ms);
-    copy_faults(config->control->cluster, record, evidence);
+    copy_faults(config, evidence);
     copy_events(config, evidence);
     note_moves_under_way(config->control->cluster, evidence);
     note_lasting_denials(config->control->cluster, evidence);

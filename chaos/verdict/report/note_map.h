@@ -33,8 +33,8 @@ NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{total}{-count}")
 NOTE(DID_NOT_FAIL_OVER, REMARK, "", "Did not fail over: the wait ended when {region} was back.")
 NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and count[s|] as lost "
      "until [its|their] Region comes back.", "End the fault, and ask again.")
-NOTE(WERE_STRANDED, REMARK, "", "{count} write[ was|s were] stranded in a Region while it was down. "
-     "Without its return, the RPO would have been {rpo}.")
+NOTE(WERE_STRANDED, REMARK, "", "{count} write[ was|s were] stranded in a Region while it was "
+     "down. Without its return, the RPO would have been {rpo}.")
 NOTE(UNREADABLE, REMARK, "", "{count} write[ is|s are] in no replica that serves, and "
      "count[s|] as lost.")
 NOTE(PENDING, REMARK, "", "{count} write[|s] will be overwritten, and [is|are] counted already.")
@@ -201,8 +201,10 @@ NOTE(AT_RISK, FIGURE, "At risk", "Before any outage, the peak was {count} unconf
      "and the oldest waited {age}.")
 NOTE(RPO_BELOW_PEAK, CAVEAT, "At risk", "A Region's loss at the worst moment could have raised "
      "{measurement}< of table {table}> to {peak}, which breaks its threshold.",
-     "To test the worst moment, set a threshold with `--at-risk`, `at_risk_count` or "
-     "`at_risk_seconds`.")
+     "Judge the worst moment by `--at-risk`, `at_risk_count` or `at_risk_seconds`.")
+NOTE(LAG_UNREACHED, CAVEAT, "At risk", "With the lag that is set, a write can wait {duration}, "
+     "which breaks the threshold on {measurement}.",
+     "Let the program write for longer than that before the outage (--before).")
 #define ITEMS "{table}< ({count} writes{-repeats})>: {keys,}{-exact_keys}< and {more} more>"
 NOTE(LOST_ITEMS, FIGURE, "Lost", ITEMS)
 NOTE(ITEMS_NOW, FIGURE, "Lost", "{-count}Of these items,< {gone} [is|are] gone,>< {older} "

@@ -95,6 +95,16 @@ class Links(Case):
         self.assertIn(note["text"], markdown.read_text())
         self.assertIn(note["text"], page.read_text().partition("</header>")[0])
 
+    def test_a_short_run_or_a_mistyped_table_gives_no_clean_pass(self):
+        def report(threshold):
+            return self.cluster.command("report", "--json", "--at-risk", threshold)
+        self.start("--tables", ORDERS, links={"default": {"lag": "1m"}})
+        self.usa.put("orders", id="a")
+        notes.one(report("100s"), "lag_unreached", duration=120)
+        for table, conclusion in ("orders", "pass"), ("ordrs", "warning"):
+            self.cluster.command("fault", "replication.lag", f"region={USA}", "delay=1s", f"table={table}")
+            self.assertEqual(report("3m")["conclusion"], conclusion)
+
     def test_a_search_ignores_the_lag_and_then_restores_it(self):
         self.start("--realistic", links={f"{USA}->{EUROPE}": {"delay": "2ms", "lag": "1m"}})
         self.cluster.make_global("orders")

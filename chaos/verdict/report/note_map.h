@@ -504,7 +504,7 @@ NOTE(UNLIMITED_STRAYS, VERDICT, "", "{count} write[|s] missed [its|their] home R
 NOTE(UNLIMITED_HANDLED_TWICE, VERDICT, "", "a function handled {count} change[|s] twice")
 NOTE(UNLIMITED_HANDLED_LOST, VERDICT, "", "a function handled {count} lost change[|s]")
 NOTE(REPLICA_LEFT, VERDICT, "", "{-forced}a replica was forced out of its global table")
-NOTE(CAVEATS, VERDICT, "", "see the {-count}warning[|s] under {labels}")
+NOTE(CAVEATS, VERDICT, "", "see {count} warning[|s] under {labels}")
 NOTE(NOTHING_JUDGED, VERDICT, "", "no write was judged")
 NOTE(LIMITS_BROKEN, VERDICT, "", "{count} limit[ is|s are] broken")
 NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} limit[|s] cannot be judged")

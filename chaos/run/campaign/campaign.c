@@ -148,6 +148,8 @@ static void take_run(struct campaign *campaign, const struct share_run *run)
     struct campaign_share *share = campaign->file.share;
     if (run->result != OUTCOME_PASS)
         add_failure(campaign, run);
+    else if (run->warned && (campaign->warned++ == 0 || run->seed < campaign->warned_seed))
+        campaign->warned_seed = run->seed;
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
         distribution_add(&campaign->figures[figure], run->figures[figure], run->seed);
         campaign->reasons[figure][run->reasons[figure]] += run->figures[figure] == SHARE_UNKNOWN;
@@ -264,6 +266,12 @@ bool campaign_conclude(struct campaign *campaign)
         distribution_sort(&campaign->figures[figure]);
     if (campaign->failure_count > 0)
         qsort(campaign->failures, campaign->failure_count, sizeof(*campaign->failures), by_seed);
+    if (campaign->warned > 0) {
+        struct buf note cleanup(buf_deinit) = {0};
+        buf_printf(&note, "%s passed with a warning. See the report of seed %" PRIu64 ".",
+                   text_counted(campaign->warned, "run").text, campaign->warned_seed);
+        campaign_note(campaign, buf_view(&note));
+    }
     if (campaign->programs_differ)
         campaign_note(campaign, bytes_literal("The shards ran different builds of the program."));
     return true;

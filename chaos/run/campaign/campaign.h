@@ -48,6 +48,7 @@ struct campaign {
     struct spread spread;
     struct campaign_share *shares; /* plan.place.count */
     uint64_t results[OUTCOME_SLOW + 1], runs, took_ms;
+    uint64_t warned, warned_seed; /* the runs that passed with a warning, and their lowest seed */
     struct distribution figures[SHARE_FIGURE_COUNT];
     uint64_t reasons[SHARE_FIGURE_COUNT][SHARE_REASON_COUNT]; /* runs with an unknown figure */
     struct campaign_failure *failures;                        /* by seed and mode, once concluded */

@@ -101,8 +101,9 @@ static void add_observed(struct overview *overview, const struct campaign *campa
         const struct spread_entry *target = &spread->targets.at[i];
         struct buf text cleanup(buf_deinit) = {0};
         put_results(target->results, &text);
-        overview_add(&overview->targets, overview_verdicts[campaign_gravest(target->results)].tone,
-                     target->name, buf_text(&text));
+        overview_add(&overview->targets,
+                     overview_verdict(campaign_gravest(target->results), false).tone, target->name,
+                     buf_text(&text));
     }
     if (spread->targets.count == 0)
         overview_add(&overview->targets, "plain", "", "none were set");
@@ -154,8 +155,8 @@ void present_overview(const struct campaign *campaign, struct overview *ret)
         .origin = text_phrase(
             PRESENT_PAGE_TITLE " of %s",
             text_counted(campaign->runs, plan->simulated ? "simulated run" : "run").text),
-        .verdict =
-            overview_verdicts[stopped ? OUTCOME_HARNESS : campaign_gravest(campaign->results)],
+        .verdict = overview_verdict(stopped ? OUTCOME_HARNESS : campaign_gravest(campaign->results),
+                                    campaign->warned > 0),
         .rows = json_array(),
         .caption = {"Each table, from its best run to its worst"}};
     buf_printf(&ret->reason, "%s of %s passed", text_count(campaign->results[OUTCOME_PASS]).text,

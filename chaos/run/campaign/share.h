@@ -95,6 +95,7 @@ struct share_run {
     uint64_t seed;
     const char *mode; /* empty with a scenario */
     enum outcome_exit result;
+    bool warned; /* it passed, but with a warning */
     const char *verdict;
     uint64_t figures[SHARE_FIGURE_COUNT];          /* a count or ns, SHARE_UNKNOWN or SHARE_NEVER */
     enum share_reason reasons[SHARE_FIGURE_COUNT]; /* of the unknown figures */

@@ -78,6 +78,8 @@ void share_run_encode(const struct share_run *run, struct buf *to)
     json_t *json = json_pack("{sI}", "seed", (json_int_t)run->seed);
     set_text(json, "mode", run->mode);
     set_text(json, "result", facts_exit(run->result));
+    if (run->warned)
+        json_object_set_new(json, "warned", json_true());
     set_text(json, "verdict", buf_text(&verdict));
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT && *run->mode == 0; figure++)
         json_object_set_new(json, share_figure_key(figure),
@@ -242,6 +244,7 @@ static bool decode_run(struct share_reader *reader, const json_t *json, struct b
         return false;
     }
     run->result = get_result(&members);
+    run->warned = json_get_flag(json, "warned");
     run->verdict = get_text(&members, "verdict");
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
         run->figures[figure] = get_figure(&members, figure);

@@ -264,6 +264,7 @@ void worker_take_outcome(struct share_run *run, const struct outcome *outcome, s
 {
     const struct evidence *evidence = outcome->evidence;
     run->result = outcome->exit;
+    run->warned = outcome->warned;
     run->verdict = bytes_copy_text(arena, bytes_text(outcome->verdict));
     run->overview = spread_overview_new(outcome);
     share_figures_measure(outcome, run->figures, run->reasons);

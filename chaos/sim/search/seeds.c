@@ -88,6 +88,7 @@ static void run_subject(struct seeds *seeds, const struct subject *subject,
                                    : (enum outcome_exit)trial->exit_code;
     run->verdict = bytes_copy_text(turn->arena, bytes_text(trial->violation));
     if (subject->world == NULL && !trial->aborted) {
+        run->warned = trial->warned;
         memcpy(run->figures, trial->measured, sizeof(run->figures));
         memcpy(run->reasons, trial->reasons, sizeof(run->reasons));
     }

@@ -120,6 +120,7 @@ static void run_scenario(const struct subject *subject, const struct sim_replay 
     if (subject->of_share)
         share_figures_measure(&outcome, to->measured, to->reasons);
     to->violated = outcome.exit != OUTCOME_PASS;
+    to->warned = outcome.warned;
     to->exit_code = (int)outcome.exit;
     to->verdict = verdict;
     evidence_deinit(&evidence);

@@ -31,7 +31,7 @@ struct subject {
 const char *subject_name(const struct subject *subject);
 
 struct trial {
-    bool aborted, violated;
+    bool aborted, violated, warned;
     int signal;                     /* that ended an aborted run */
     bool unwritten;                 /* its page could not be */
     int exit_code;                  /* of a scenario: enum outcome_exit */

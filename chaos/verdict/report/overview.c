@@ -7,12 +7,17 @@
 #include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
-const struct overview_verdict overview_verdicts[] = {
-    [OUTCOME_PASS] = {"good", "✓ Passed"},
-    [OUTCOME_WRONG] = {"bad", "✗ Failed"},
-    [OUTCOME_HARNESS] = {"doubt", "! Harness error"},
-    [OUTCOME_UNKNOWN] = {"doubt", "? Unknown"},
-    [OUTCOME_SLOW] = {"bad", "✗ Failed (too slow)"}};
+static const struct overview_verdict verdicts[] = {[OUTCOME_PASS] = {"good", "✓ Passed"},
+                                                   [OUTCOME_WRONG] = {"bad", "✗ Failed"},
+                                                   [OUTCOME_HARNESS] = {"doubt", "! Harness error"},
+                                                   [OUTCOME_UNKNOWN] = {"doubt", "? Unknown"},
+                                                   [OUTCOME_SLOW] = {"bad", "✗ Failed (too slow)"}};
+
+struct overview_verdict overview_verdict(enum outcome_exit result, bool warned)
+{
+    static const struct overview_verdict warning = {"doubt", "! Passed with a warning"};
+    return result == OUTCOME_PASS && warned ? warning : verdicts[result];
+}
 
 void overview_add(json_t **list, const char *tone, const char *label, const char *text)
 {
@@ -68,8 +73,7 @@ static void add_lines(struct overview *overview, const json_t *all_notes, bool j
 void overview_init(struct overview *overview, const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
-    static const struct overview_verdict measured = {"plain", "Measured only"},
-                                         warning = {"doubt", "! Passed with a warning"};
+    static const struct overview_verdict measured = {"plain", "Measured only"};
     bool judged = !facts_only_measures(outcome);
     *overview = (struct overview){
         .title = evidence->title != NULL ? evidence->title : outcome->scenario->name,
@@ -79,9 +83,7 @@ void overview_init(struct overview *overview, const struct outcome *outcome)
                                     evidence->ongoing ? ", a running cluster" : " run",
                                     overview_date(evidence->began_wall_ms).text,
                                     text_duration(evidence->ended_ns - evidence->began_ns).text),
-        .verdict = !judged           ? measured
-                   : outcome->warned ? warning
-                                     : overview_verdicts[outcome->exit],
+        .verdict = judged ? overview_verdict(outcome->exit, outcome->warned) : measured,
         .events_heading =
             text_phrase("What happened (%s)", evidence->excerpt ? "UTC" : "time since the start"),
         .rows = json_incref(outcome->table_rows),

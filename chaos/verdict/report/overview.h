@@ -13,7 +13,8 @@ enum { OVERVIEW_TITLE_MAX = 200, OVERVIEW_ROWS_MAX = 100 };
 struct overview_verdict {
     const char *tone, *word;
 };
-extern const struct overview_verdict overview_verdicts[OUTCOME_SLOW + 1];
+/* `warned` changes only the banner of a pass. */
+struct overview_verdict overview_verdict(enum outcome_exit result, bool warned);
 
 /* The lists hold lines as those of note_lines. An empty list may be NULL. */
 struct overview {

@@ -32,7 +32,7 @@ static const char *tone_of(const json_t *row)
 {
     for (enum outcome_exit result = OUTCOME_PASS; result <= OUTCOME_SLOW; result++)
         if (json_has_text(row, "result", facts_exit(result)))
-            return overview_verdicts[result].tone;
+            return overview_verdict(result, false).tone;
     return "plain";
 }
 

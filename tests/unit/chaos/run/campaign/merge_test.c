@@ -25,7 +25,8 @@ static struct share_plan plan_of(uint32_t index, uint32_t count, uint64_t seeds)
     return plan;
 }
 
-/* Seed s loses s writes. Each 50th is wrong and has no failover; the RTO of seed 7 never ends. */
+/* Seed s loses s writes. Each 50th is wrong and has no failover; the RTO of seed 7 never ends.
+ * Seeds 12 and 15 pass with a warning. */
 static void write_share(const struct share_plan *plan, struct buf *to)
 {
     share_plan_encode(plan, to);
@@ -33,6 +34,7 @@ static void write_share(const struct share_plan *plan, struct buf *to)
         struct share_run run = share_run_at(plan, i);
         bool wrong = run.seed % 50 == 0;
         run.result = wrong ? OUTCOME_WRONG : OUTCOME_PASS;
+        run.warned = run.seed == 12 || run.seed == 15;
         run.verdict = plan->name;
         run.figures[SHARE_RPO_COUNT] = run.seed;
         run.figures[SHARE_RPO_TIME] = run.seed <= 3 ? SHARE_UNKNOWN : 1000000 * run.seed;
@@ -142,8 +144,26 @@ static void test_any_number_of_shares_gives_one_result(void **state)
             "  Region's recovery: median 0 ms, 99 % at most 0 ms, worst never (seed 7); "
             "no end seen in 1 run\n"
             "  seed 50: loss\n    again: tidemark chaos run loss\n"
-            "  seed 100: loss\n    again: tidemark chaos run loss\n");
+            "  seed 100: loss\n    again: tidemark chaos run loss\n"
+            "note: 2 runs passed with a warning. See the report of seed 12.\n");
         assert_int_equal(campaign.figures[SHARE_FAILOVER].worst, 9000009);
+    }
+}
+
+static void test_the_banner_shows_a_warning_unless_a_run_failed(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t seeds;
+        const char *banner;
+    } cases[] = {{11, "✓ Passed"}, {12, "! Passed with a warning"}, {50, "✗ Failed"}};
+    for (size_t i = 0; i < array_len(cases); i++) {
+        struct campaign campaign cleanup(campaign_deinit) = {0};
+        struct buf text cleanup(buf_deinit) = {0};
+        add_share(&campaign, "a", plan_of(1, 1, cases[i].seeds));
+        assert_true(campaign_conclude(&campaign));
+        present_markdown(&campaign, &text);
+        assert_has(&text, cases[i].banner);
     }
 }
 
@@ -333,6 +353,7 @@ int main(void)
         cmocka_unit_test(test_a_place_counts_from_0_or_1),
         cmocka_unit_test(test_the_shares_have_each_run_once),
         cmocka_unit_test(test_any_number_of_shares_gives_one_result),
+        cmocka_unit_test(test_the_banner_shows_a_warning_unless_a_run_failed),
         cmocka_unit_test(test_a_file_cut_at_any_byte_is_unfinished),
         cmocka_unit_test(test_missing_and_doubled_shares_are_named),
         cmocka_unit_test(test_shares_of_other_campaigns_are_refused),

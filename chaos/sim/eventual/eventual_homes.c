@@ -22,6 +22,7 @@ struct home_client {
     struct op *op;       /* NULL: none is under way */
     bool judged, stored; /* its batch was handed to the disk; is durable */
     uint16_t stray_home;
+    bool executed, must_count;
 };
 
 struct home_phase {
@@ -78,15 +79,26 @@ static void persisted(void *context, uint32_t node, struct bytes batch, bool dur
     }
 }
 
+/* Decides once whether an executed request must be counted. Call it before the rules change, too:
+ * the response may wait for the disk, and the rules at the execution apply. */
+static void note_execution(const struct home_oracle *oracle, struct home_client *client)
+{
+    if (client->executed || !client->op || client->op->keys[0].effect == OP_EFFECT_NONE)
+        return;
+    client->executed = true;
+    client->must_count = client->judged || home_oracle_counts(oracle, client->op);
+}
+
 static void replied(void *context, uint32_t node, uint64_t token, struct op *op)
 {
     struct home_phase *phase = context;
     struct home_client *client = &phase->clients[node];
     if (token != TOKEN)
         return;
+    note_execution(&phase->oracle, client);
     client->op = NULL;
     if (op->result.error == API_INTERNAL || op->keys[0].effect == OP_EFFECT_NONE ||
-        (!client->judged && !home_oracle_counts(&phase->oracle, op)))
+        !client->must_count)
         return;
     if (!client->judged || (!client->stored && !phase->run->cluster.nodes[node].disk_full))
         eventual_violate(phase->run, "a write was answered before it was counted");
@@ -140,7 +152,7 @@ static void send_writes(struct home_phase *phase)
         if (client->op || !cluster->nodes[i].ready)
             continue;
         arena_reset(&client->arena);
-        client->judged = client->stored = false;
+        client->judged = client->stored = client->executed = false;
         client->op = draw_write(phase, &client->arena);
         sim_cluster_request(cluster, i, TOKEN, client->op);
     }
@@ -189,6 +201,8 @@ static void disturb(struct home_phase *phase)
         sim_cluster_cut(cluster, node, (node + 1) % cluster->node_count, rng_one_in(rng, 2));
     if (rng_one_in(rng, 20)) {
         home_mover_stop(&phase->mover);
+        for (uint32_t i = 0; i < cluster->node_count; i++)
+            note_execution(&phase->oracle, &phase->clients[i]);
         home_oracle_draw_rules(&phase->oracle, rng);
     }
     tell_view(phase);

@@ -99,8 +99,9 @@ class Panel(unittest.TestCase):
         self.assertEqual(self.rows[3][2], "warn")
         self.cluster.command("region", "wipe", USA)
         report = self.see_note("3 writes .*: bad", "0: ", "lost_items", count=3)
-        self.assertEqual([text for _, text, _ in self.rows],
-                         [note["text"].replace("`", "") for note in report["notes"] if note["part"] != "verdict"])
+        texts = [note["text"].replace("`", "") for note in report["notes"] if note["part"] != "verdict"]
+        # Wait for all rows: the report from before the wipe has the same figures and items.
+        wait_until("the panel shows the new report", lambda: [row[1] for row in self.browser.run(ROWS)] == texts)
         self.assertEqual([label for label, _, _ in self.rows[-4:]], ["Writes", "Lost", "", "Assumed"])
         self.assertIn("<b>c", self.browser.text("#missing"))
         self.cluster.client(EUROPE).put("orders", pk="past the front door")

@@ -7,11 +7,13 @@
 #include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
-static const struct overview_verdict verdicts[] = {[OUTCOME_PASS] = {"good", "✓ Passed"},
-                                                   [OUTCOME_WRONG] = {"bad", "✗ Failed"},
-                                                   [OUTCOME_HARNESS] = {"doubt", "! Harness error"},
-                                                   [OUTCOME_UNKNOWN] = {"doubt", "? Unknown"},
-                                                   [OUTCOME_SLOW] = {"bad", "✗ Failed (too slow)"}};
+static const struct overview_verdict verdicts[] = {
+    [OUTCOME_PASS] = {"good", "✓ Passed"},
+    [OUTCOME_WRONG] = {"bad", "✗ Failed"},
+    [OUTCOME_HARNESS] = {"doubt", "! Harness error"},
+    [OUTCOME_UNKNOWN] = {"doubt", "? Unknown"},
+    [OUTCOME_SLOW] = {"bad", "✗ Failed (too slow)"},
+};
 
 struct overview_verdict overview_verdict(enum outcome_exit result, bool warned)
 {

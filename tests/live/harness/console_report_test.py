@@ -61,13 +61,15 @@ class Panel(unittest.TestCase):
         self.browser.show(1280)
         self.browser.open(self.cluster.control + "/")
 
-    def see(self, lost, overwritten, *texts, age="As of"):
+    def see(self, lost, overwritten, *texts, age="As of", only=False):
         """Waits for two figures, each a pattern of its text and tone, and for rows with these texts."""
         def shown():
             self.rows = self.browser.run(ROWS)
             for (_, text, tone), pattern in zip(self.rows[1:], (lost, overwritten)):
                 self.assertRegex(f"{text}: {tone}", f"^{pattern}$")
             self.assertLessEqual(set(texts), {text for _, text, _ in self.rows})
+            if only:
+                self.assertEqual(tuple(text for _, text, _ in self.rows), texts)
             return age in self.browser.text("#missing-age")
         wait_until(f"the panel shows {lost} and {overwritten}", shown, poll=0.05)
 
@@ -101,7 +103,7 @@ class Panel(unittest.TestCase):
         report = self.see_note("3 writes .*: bad", "0: ", "lost_items", count=3)
         texts = [note["text"].replace("`", "") for note in report["notes"] if note["part"] != "verdict"]
         # Wait for all rows: the report from before the wipe has the same figures and items.
-        wait_until("the panel shows the new report", lambda: [row[1] for row in self.browser.run(ROWS)] == texts)
+        self.see("3 writes .*: bad", "0: ", *texts, only=True)
         self.assertEqual([label for label, _, _ in self.rows[-4:]], ["Writes", "Lost", "", "Assumed"])
         self.assertIn("<b>c", self.browser.text("#missing"))
         self.cluster.client(EUROPE).put("orders", pk="past the front door")

@@ -50,9 +50,9 @@ static void ring_grow(struct lag_ring *ring)
     ring->head = 0;
 }
 
-/* Merges old neighbours that together span less than one of `parts` of their age. The later
- * sequence and the earlier time stay, so a lag is never shown too small. With 0 parts, all merge.
- */
+/* Merges old neighbouring entries that together span at most their age divided by `parts`, or all
+ * old entries if `parts` is 0. The later sequence and the earlier time stay, so a lag is never
+ * shown too small. */
 static void ring_thin(struct lag_ring *ring, uint64_t parts)
 {
     uint64_t newest_ns = slot(ring, ring->count - 1)->mono_ns;

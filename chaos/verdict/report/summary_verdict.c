@@ -161,7 +161,7 @@ static void add_caveats(struct summary *summary)
     note_add(summary, NOTE_CAVEATS, count, labels);
 }
 
-/* Gives a pass its first reason. All notes from `first` on are warnings then. */
+/* Adds the warnings of a pass, and puts the note that says it passed before them, at `first`. */
 static void add_pass(struct summary *summary, size_t first, uint32_t met)
 {
     add_damage(summary);

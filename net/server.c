@@ -9,6 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "net/server_internal.h"
+#include "net/tls/issuer.h"
 
 enum { BACKLOG = 1024, SWEEP_MS_MIN = 5, SWEEP_MS_MAX = 500, SWEEP_LATE_MS = 100 };
 
@@ -220,6 +221,8 @@ struct server *server_listen(struct loop *loop, const char *address,
         context = tls_context_new(tls->certificate_file, tls->key_file, error, error_len);
         if (!context)
             return NULL;
+        if (tls->issuer)
+            issuer_attach(tls->issuer, context);
     }
     struct server *server = xcalloc(1, sizeof(*server));
     server->loop = loop;

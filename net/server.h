@@ -43,6 +43,7 @@ struct server_tls {
     const char *key_file;
     bool optional;             /* the port takes plain HTTP too; a connection's first byte tells */
     struct ssl_ctx_st *mutual; /* of tls_context_new_mutual, in place of the files */
+    struct issuer *issuer;     /* of further certificates (tls/issuer.h); may be NULL */
 };
 
 /* Empty when absent; name in lower case. */

@@ -9,6 +9,7 @@
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/aws_names.h"
 #include "conflict/base/alloc.h"
 #include "conflict/home.h"
 #include "net/tls/tls.h"
@@ -33,12 +34,14 @@ static void add_host(struct buf *hosts, struct bytes host)
  * *.localhost, so each Region is named. */
 static void add_region_hosts(struct buf *hosts, uint16_t region)
 {
-    static const char *const services[] = {"dynamodb", "streams.dynamodb", "search-dynamodb",
-                                           "*.ddb"};
-    const char *name = region_id_name(region), *domain = region_id_partition(region)->domain;
-    buf_printf(hosts, "%s.localhost%c", name, 0);
-    for (size_t i = 0; i < sizeof(services) / sizeof(*services); i++)
-        buf_printf(hosts, "%s.%s.%s%c", services[i], name, domain, 0);
+    buf_printf(hosts, "%s.localhost%c", region_id_name(region), 0);
+    aws_names_list_common(region, hosts);
+}
+
+static uint16_t find_region(const char *host)
+{
+    _Static_assert((int)REGION_ID_MAX < ISSUER_GROUPS_MAX, "each Region is a group");
+    return aws_names_find(host).region;
 }
 
 static void list_hosts(const struct config *config, struct buf *hosts)
@@ -57,20 +60,23 @@ static void list_hosts(const struct config *config, struct buf *hosts)
             add_region_hosts(hosts, region);
 }
 
-static bool issue_for_clients(const struct config *config, const char *directory, struct buf *error)
+static bool issue_for_clients(struct cluster_tls *tls, const struct config *config,
+                              const char *directory, struct buf *error)
 {
-    struct certificate authority cleanup(certificate_deinit) = {0};
     struct buf hosts cleanup(buf_deinit) = {0};
+    tls->issuer = xmalloc(sizeof(*tls->issuer));
+    *tls->issuer = (struct issuer){.find_group = find_region, .list_hosts = aws_names_list};
+    struct certificate *authority = &tls->issuer->authority;
     if (!make_directory(directory, error))
         return false;
-    if (!certificate_load_authority(directory, TLS_CA_FILE, CA_KEY_FILE, &authority)) {
-        authority = certificate_new_authority("Tidemark CA for clients");
-        if (!certificate_save(&authority, directory, TLS_CA_FILE, CA_KEY_FILE, error))
+    if (!certificate_load_authority(directory, TLS_CA_FILE, CA_KEY_FILE, authority)) {
+        *authority = certificate_new_authority("Tidemark CA for clients");
+        if (!certificate_save(authority, directory, TLS_CA_FILE, CA_KEY_FILE, error))
             return false;
     }
     list_hosts(config, &hosts);
     struct certificate issued cleanup(certificate_deinit) =
-        certificate_issue(&authority, "localhost", buf_view(&hosts));
+        certificate_issue(authority, "localhost", buf_view(&hosts));
     return certificate_save(&issued, directory, TLS_CERTIFICATE_FILE, TLS_KEY_FILE, error);
 }
 
@@ -100,7 +106,8 @@ static bool prepare_for_clients(struct cluster_tls *tls, const struct config *co
     if (strcmp(config->tls, CONFIG_TLS_AUTO) != 0)
         return take_client_files(tls, config->tls, error);
     char *directory cleanup(text_release) = text_new("%s/tls/clients", data);
-    return issue_for_clients(config, directory, error) && take_client_files(tls, directory, error);
+    return issue_for_clients(tls, config, directory, error) &&
+           take_client_files(tls, directory, error);
 }
 
 /* ---- Regions ---- */
@@ -150,6 +157,9 @@ void cluster_tls_deinit(struct cluster_tls *tls)
     free(tls->certificate_file);
     free(tls->key_file);
     free(tls->ca_file);
+    if (tls->issuer != NULL)
+        issuer_deinit(tls->issuer);
+    free(tls->issuer);
     free(tls->peers_directory);
     certificate_deinit(&tls->peers_authority);
 }

@@ -16,11 +16,12 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/config/config.h"
-#include "net/tls/certificate.h"
+#include "net/tls/issuer.h"
 
 struct cluster_tls {
     /* For clients; absolute paths. ca_file is NULL if the user's directory has none. */
     char *certificate_file, *key_file, *ca_file; /* NULL: no TLS */
+    struct issuer *issuer; /* for AWS's rarer names; NULL: the CA is not ours */
 
     char *peers_directory; /* NULL: no mutual TLS */
     struct certificate peers_authority;

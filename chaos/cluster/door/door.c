@@ -397,7 +397,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
                                            .handshake_failed = on_handshake_failed,
                                            .context = door};
     const struct server_tls tls = {cluster->tls.certificate_file, cluster->tls.key_file,
-                                   .optional = true};
+                                   .optional = true, .issuer = cluster->tls.issuer};
     struct server_limits limits = server_limits_default();
     limits.shares_connections = true; /* an SDK sends all its calls on one */
     door->route.cluster = cluster;

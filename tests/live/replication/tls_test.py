@@ -72,10 +72,13 @@ class Up(ClusterTest):
 
     def test_the_certificate_has_the_names_that_the_door_knows(self):
         for name in ("localhost", "127.0.0.1", "::1", "db.test", f"{JAPAN}.localhost",
-                     f"dynamodb.{EUROPE}.amazonaws.com", f"000000000000.ddb.{USA}.amazonaws.com"):
+                     f"dynamodb.{EUROPE}.amazonaws.com", f"000000000000.ddb.{USA}.amazonaws.com",
+                     f"000000000000.streams-ddb.{USA}.api.aws", f"dynamodb-fips.{USA}.amazonaws.com",
+                     f"streams-dynamodb.{EUROPE}.api.aws", f"kms.{JAPAN}.amazonaws.com", "sts.amazonaws.com"):
             self.assertEqual(self.get_health(self.cluster.front, name), 200, name)
         self.assertEqual(self.get_health(self.cluster.port(EUROPE), "localhost"), 200)
-        self.assertRaises(ssl.SSLCertVerificationError, self.get_health, self.cluster.front, "example.com")
+        for name in ("example.com", f"sqs.{USA}.amazonaws.com", f"dynamodb.{USA}.amazonaws.com.cn"):
+            self.assertRaises(ssl.SSLCertVerificationError, self.get_health, self.cluster.front, name)
         wait_until("the log tells it", lambda: "no TLS with a client of the front door" in self.cluster.log_tail())
         screen = "\n".join(self.cluster.output)
         self.assertIn(f"https://127.0.0.1:{self.cluster.front} ", screen)

@@ -487,6 +487,7 @@ void conn_accept(struct server *server, uv_stream_t *listener)
     list_init(&conn->link);
     lifecycle_init(&conn->life, &conn_table, NULL);
     conn_host_init(conn);
+    conn->host.listener_tag = container_of(listener, struct server_listener, handle)->tag;
     conn->host.has_room = host_has_room;
     conn->host.released = host_released;
     conn_update_time(conn);

@@ -62,6 +62,7 @@ struct http_host {
     struct pool *pool;
     struct buf *out;       /* answers go here, after wake */
     const struct tls *tls; /* NULL: plain text */
+    const void *listener_tag;
     char peer[64];
     bool same_machine;  /* the client is on ours */
     uint64_t number;    /* among all that the server has accepted, from 1 */

@@ -4,6 +4,8 @@
 
 #include "net/server.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
 
 #include "conflict/base/alloc.h"
@@ -52,15 +54,32 @@ static void own_handle_closed(uv_handle_t *handle)
     server_release(handle->data);
 }
 
+static struct server_listener *listener_new(struct server *server)
+{
+    struct server_listener *listener = xcalloc(1, sizeof(*listener));
+    check(uv_tcp_init(&server->loop->uv, &listener->handle) == 0);
+    listener->handle.data = server;
+    list_append(&server->listeners, &listener->link);
+    server->holds++;
+    return listener;
+}
+
+static void listener_closed(uv_handle_t *handle)
+{
+    server_release(handle->data);
+    free(container_of(handle, struct server_listener, handle));
+}
+
+static void listener_close(struct server_listener *listener)
+{
+    list_remove(&listener->link);
+    uv_close((uv_handle_t *)&listener->handle, listener_closed);
+}
+
 static void stop_listening(struct server *server)
 {
-    if (!uv_is_closing((uv_handle_t *)&server->listener))
-        uv_close((uv_handle_t *)&server->listener, own_handle_closed);
-    if (server->has_ipv6_listener)
-        uv_close((uv_handle_t *)&server->ipv6_listener, own_handle_closed);
-    if (server->has_private_listener)
-        uv_close((uv_handle_t *)&server->private_listener, own_handle_closed);
-    server->has_ipv6_listener = server->has_private_listener = false;
+    list_each_of(struct server_listener, listener, &server->listeners)
+        listener_close(listener);
 }
 
 static void finish_drain(struct server *server)
@@ -123,7 +142,7 @@ void server_conn_added(struct server *server, struct conn *conn)
 static bool make_room(struct server *server, uv_stream_t *listener, struct conn *conn)
 {
     struct descriptor_claim *claim = &conn->tcp.claim;
-    if (listener == (uv_stream_t *)&server->private_listener)
+    if (container_of(listener, struct server_listener, handle)->is_private)
         return tcp_admit(&server->loop->descriptors, listener, DESCRIPTORS_CONTROL, 1, claim);
     if (tcp_admit(&server->loop->descriptors, listener, server->limits.use, 1, claim))
         return server->stats.connections <= server->limits.connections_max;
@@ -197,7 +216,7 @@ static bool start_listening(struct server *server, const char *address, char *er
                             size_t error_len)
 {
     struct sockaddr_storage where;
-    if (!listen_at(&server->listener, address, error, error_len, &where))
+    if (!listen_at(&listener_new(server)->handle, address, error, error_len, &where))
         return false;
     server->wants_ipv6_listener = server_wants_ipv6_loopback(&where);
     server->port = where.ss_family == AF_INET6
@@ -231,13 +250,13 @@ struct server *server_listen(struct loop *loop, const char *address,
     server->tls = context;
     server->tls_optional = context && tls->optional;
     server->drain_until_ms = UINT64_MAX;
-    server->holds = 2;
+    server->holds = 1;
+    list_init(&server->listeners);
     list_init(&server->conns);
     pool_init(&server->pool, limits->body_bytes_total_max);
     server->pool.loop = loop;
-    check(uv_tcp_init(&loop->uv, &server->listener) == 0);
     check(uv_timer_init(&loop->uv, &server->sweep) == 0);
-    server->listener.data = server->sweep.data = server;
+    server->sweep.data = server;
     if (!start_listening(server, address, error, error_len)) {
         server_close(server);
         return NULL;
@@ -260,14 +279,11 @@ bool server_add_ipv6_loopback(struct server *server)
     const struct sockaddr_in6 where = {.sin6_family = AF_INET6,
                                        .sin6_port = htons(server->port),
                                        .sin6_addr = IN6ADDR_LOOPBACK_INIT};
-    check(uv_tcp_init(&server->loop->uv, &server->ipv6_listener) == 0);
-    server->ipv6_listener.data = server;
+    uv_tcp_t *listener = &listener_new(server)->handle;
     server->wants_ipv6_listener = false;
-    server->has_ipv6_listener = true;
-    server->holds++;
-    int status = uv_tcp_bind(&server->ipv6_listener, (const struct sockaddr *)&where, 0);
+    int status = uv_tcp_bind(listener, (const struct sockaddr *)&where, 0);
     if (status == 0)
-        status = uv_listen((uv_stream_t *)&server->ipv6_listener, BACKLOG, connection_came);
+        status = uv_listen((uv_stream_t *)listener, BACKLOG, connection_came);
     return status != UV_EADDRINUSE;
 }
 
@@ -275,11 +291,37 @@ bool server_add_private_port(struct server *server, const char *address, char *e
                              size_t error_len)
 {
     struct sockaddr_storage where;
-    check(uv_tcp_init(&server->loop->uv, &server->private_listener) == 0);
-    server->private_listener.data = server;
-    server->has_private_listener = true;
-    server->holds++;
-    return listen_at(&server->private_listener, address, error, error_len, &where);
+    struct server_listener *listener = listener_new(server);
+    listener->is_private = true;
+    return listen_at(&listener->handle, address, error, error_len, &where);
+}
+
+int server_add_listener(struct server *server, int fd, const void *tag)
+{
+    int duplicate = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (duplicate < 0)
+        return -errno;
+    struct server_listener *listener = listener_new(server);
+    listener->tag = tag;
+    check(uv_tcp_open(&listener->handle, duplicate) == 0);
+    int status = uv_listen((uv_stream_t *)&listener->handle, BACKLOG, connection_came);
+    if (status < 0)
+        listener_close(listener);
+    return status;
+}
+
+void server_remove_listener(struct server *server, const void *tag)
+{
+    list_each_of(struct server_listener, listener, &server->listeners)
+        if (listener->tag == tag)
+            listener_close(listener);
+}
+
+void server_close_idle(struct server *server, const void *tag)
+{
+    list_each_of(struct conn, conn, &server->conns)
+        if (conn->host.listener_tag == tag && conn_is_idle(conn))
+            conn_close(conn);
 }
 
 uint16_t server_port(const struct server *server)

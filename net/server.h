@@ -101,6 +101,13 @@ bool server_add_ipv6_loopback(struct server *server);
  * while clients fill the first port. Fails as server_listen does. */
 bool server_add_private_port(struct server *server, const char *address, char *error,
                              size_t error_len);
+/* Listens on a duplicate of this bound socket. exchange_listener_tag gives `tag` for the requests
+ * of its connections. Returns 0 or a negative errno. */
+int server_add_listener(struct server *server, int fd, const void *tag);
+/* Closes that duplicate, if there is one. Its connections stay. */
+void server_remove_listener(struct server *server, const void *tag);
+/* Closes those of its connections that have no request under way. */
+void server_close_idle(struct server *server, const void *tag);
 uint16_t server_port(const struct server *server);
 struct server_stats server_stats(const struct server *server);
 /* Stops accepting, closes idle connections, lets the others finish their answers, at most drain_ms;
@@ -124,6 +131,8 @@ bool exchange_is_local(const struct exchange *exchange);
 bool exchange_is_secure(const struct exchange *exchange); /* it came over TLS */
 /* Its connection's number among those of the server: the newest is server_stats().accepted. */
 uint64_t exchange_connection(const struct exchange *exchange);
+/* NULL unless its connection came from a socket of server_add_listener. */
+const void *exchange_listener_tag(const struct exchange *exchange);
 bool exchange_gone(const struct exchange *exchange); /* its connection has closed */
 /* It is gone, or the client has closed its sending side. A client that gives up does that, but so
  * do a few that still read the answer, such as nc. TCP does not tell the two apart. */

@@ -181,6 +181,11 @@ uint64_t exchange_connection(const struct exchange *exchange)
     return exchange->host->number;
 }
 
+const void *exchange_listener_tag(const struct exchange *exchange)
+{
+    return exchange->host->listener_tag;
+}
+
 bool exchange_gone(const struct exchange *exchange)
 {
     if (!exchange->h1 && !exchange->stream)

@@ -7,6 +7,13 @@
 #include "conflict/base/repeats.h"
 #include "net/conn.h"
 
+struct server_listener {
+    struct list link;
+    uv_tcp_t handle; /* its data is the server */
+    const void *tag;
+    bool is_private;
+};
+
 struct server {
     struct loop *loop;
     struct server_limits limits;
@@ -16,10 +23,8 @@ struct server {
     SSL_CTX *tls; /* NULL: none */
     bool tls_optional;
     struct repeats handshake_failures;
-    uv_tcp_t listener;
-    uv_tcp_t ipv6_listener;    /* initialized only if has_ipv6_listener */
-    uv_tcp_t private_listener; /* likewise */
-    bool wants_ipv6_listener, has_ipv6_listener, has_private_listener;
+    struct list listeners;
+    bool wants_ipv6_listener;
     uv_timer_t sweep;
     struct list conns;
     uint64_t answer_bytes; /* sum of the connections' noted_unsent */

@@ -60,6 +60,8 @@ struct region_process {
     char dial[ADDRESS_MAX];      /* where we reach it */
     struct address_hold hold;    /* keeps `address` while it is dead */
     int peer_hold_fd;            /* and `peer_address` */
+    struct address endpoint;     /* of door_endpoint.h, as we reach it; a witness has port 0 */
+    int endpoint_fd;             /* until the front door takes it */
     /* Where `door` and `admin` reach it while descriptors are scarce. Empty: at `dial`. */
     char private_dial[ADDRESS_MAX];
     int private_hold_fd;
@@ -182,8 +184,10 @@ struct cluster {
     struct stale_window stale_window;
     struct stacks *stacks; /* chaos/cluster/stack; NULL: the user has no service */
     void (*update_stacks)(
-        struct stacks *stacks); /* when a Region is killed, or changes its state */
-    struct aws_hooks *aws;      /* may be NULL */
+        struct stacks *stacks);       /* when a Region is killed, or changes its state */
+    struct aws_hooks *aws;            /* may be NULL */
+    struct door_endpoints *endpoints; /* NULL: the front door is not open */
+    void (*update_endpoint)(struct region_process *region, enum region_notice notice);
     bool stopping, resetting;
     bool searching; /* a search has pushed its baseline; resets leave out `realistic` and `lag` */
     bool before_ready; /* of `up`, which then ends if a Region can't start */
@@ -205,6 +209,8 @@ struct cluster {
 
 static inline void region_notify(struct region_process *region, enum region_notice notice)
 {
+    if (region->cluster->endpoints != NULL)
+        region->cluster->update_endpoint(region, notice);
     if (region->cluster->aws != NULL)
         region->cluster->aws->notice(region, notice);
 }
@@ -327,6 +333,9 @@ struct region_process *cluster_append_region(struct cluster *cluster, uint16_t r
 /* Takes the Region's port for clients: the one that follows the ports of the Regions before it. If
  * that is taken and `may_move` is set, the Region gets a free port. */
 bool region_hold_port(struct region_process *region, bool may_move, struct buf *error);
+/* Returns a new object with the HOST:PORT of each Region's endpoint, by the Region's name. If the
+ * cluster listens on all addresses, it uses `host`, unless that is NULL. */
+json_t *cluster_list_endpoints(const struct cluster *cluster, const char *host);
 /* Prints a line on standard error if the Region did not get its usual port. */
 void region_report_moved_port(const struct region_process *region);
 /* Links the Regions from `first` on with each other and with all before them. Takes any free ports,

@@ -11,6 +11,7 @@
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/baseline_files.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { LINK_NAME_BYTES = 96 };
@@ -50,6 +51,7 @@ struct region_process *cluster_append_region(struct cluster *cluster, uint16_t r
                                        .witness = witness,
                                        .hold = ADDRESS_HOLD_NONE,
                                        .peer_hold_fd = -1,
+                                       .endpoint_fd = -1,
                                        .private_hold_fd = -1,
                                        .state = REGION_DEAD,
                                        .discard_damaged = cluster->config->discard_damaged_store};
@@ -163,6 +165,7 @@ void region_release(struct region_process *region)
     free(region->command);
     address_release(&region->hold);
     file_close(&region->peer_hold_fd);
+    file_close(&region->endpoint_fd);
     file_close(&region->private_hold_fd);
     descriptors_release(&region->cluster->loop->descriptors, &region->reserve);
 }
@@ -179,6 +182,43 @@ void cluster_drop_region(struct cluster *cluster)
         cluster->link_count--;
     }
     region_release(region);
+}
+
+/* ---- Endpoints ---- */
+
+/* Binds a free port a second time, by its number. A socket that has asked for any port would lose
+ * it when it stops listening. */
+static bool hold_endpoint(struct region_process *region, struct buf *error)
+{
+    uint32_t first = region->cluster->config->endpoint_port;
+    uint32_t port = first == 0 ? 0 : first + region->index;
+    struct address address = region->address;
+    address.port = (uint16_t)port;
+    int drawn cleanup(file_close) = port == 0 ? address_hold(&address) : -1;
+    int held = port > UINT16_MAX ? -ERANGE : address_hold(&address);
+    if (held < 0)
+        return text_fail(
+            error, "the endpoint of %s can't have port %u: %s; choose another --endpoint-port",
+            region->name, port, strerror(-held));
+    address_make_dialled(&address);
+    region->endpoint = address;
+    region->endpoint_fd = held;
+    return true;
+}
+
+json_t *cluster_list_endpoints(const struct cluster *cluster, const char *host)
+{
+    json_t *endpoints = json_object();
+    cluster_each(region, cluster) {
+        struct address address = region->endpoint;
+        char text[ADDRESS_MAX];
+        if (host != NULL && strcmp(address.host, region->address.host) != 0)
+            snprintf(address.host, sizeof(address.host), "%s", host);
+        address_print(&address, text);
+        if (!region->witness)
+            json_object_set_new(endpoints, region->name, json_string(text));
+    }
+    return endpoints;
 }
 
 /* ---- Links ---- */
@@ -222,6 +262,9 @@ static bool append_link(struct region_process *from, struct region_process *to, 
 bool cluster_link_regions(struct cluster *cluster, uint32_t first, struct buf *error)
 {
     struct region_process *regions = cluster->regions;
+    for (uint32_t i = first; i < cluster->region_count; i++)
+        if (!regions[i].witness && !hold_endpoint(&regions[i], error))
+            return false;
     for (uint32_t i = first; i < cluster->region_count; i++)
         if (!hold_peer_port(&regions[i], error))
             return false;

@@ -46,6 +46,8 @@ static void renew_region(struct region_process *region)
                                      .address = region->address,
                                      .peer_address = region->peer_address,
                                      .hold = region->hold,
+                                     .endpoint = region->endpoint,
+                                     .endpoint_fd = region->endpoint_fd,
                                      .peer_hold_fd = region->peer_hold_fd,
                                      .private_hold_fd = region->private_hold_fd,
                                      .reserve = region->reserve,

@@ -91,7 +91,7 @@ static double delay_to_cluster_ns(const struct cluster *cluster, const struct pr
         uint16_t port = proxy->upstream.port;
         bool arrives = port == door_port || port == switch_port;
         cluster_each(region, cluster)
-            arrives |= port == region->address.port;
+            arrives |= port == region->address.port || port == region->endpoint.port;
         ns += delay_ns_of(proxy);
         if (arrives || ns == 0)
             break;

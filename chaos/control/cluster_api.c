@@ -26,6 +26,10 @@ json_t *cluster_api_region(const struct region_process *region)
                   region->witness ? "witness" : "region", "state", region_state_name(region->state),
                   "address", region->dial, "pid", pid, "isolated", region->isolated, "account",
                   account_text(region->cluster->config->accounts.of_region[region->id]).text);
+    char endpoint[ADDRESS_MAX];
+    address_print(&region->endpoint, endpoint);
+    if (!region->witness)
+        json_object_set_new(json, "endpoint", json_string(endpoint));
     for (uint32_t i = 0; i < SETTING_COUNT; i++) {
         struct setting_value value = region->settings[i];
         if (value.ms > 0)

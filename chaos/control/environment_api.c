@@ -98,8 +98,13 @@ void environment_api(struct control_request *request)
         !read_regions(request, regions, &names) || !control_query_flag(request, "tls", &tls))
         return;
     tls &= files->certificate_file != NULL;
-    json_t *variables = variables_of(&(struct exec_cluster){
-        door, control, buf_text(&names), .ca_file = tls ? files->ca_file : NULL, .tls = tls});
+    struct address reached;
+    check(control_parse_host(bytes_text(door), &reached));
+    json_t *endpoints cleanup(json_decrefp) =
+        cluster_list_endpoints(request->control->cluster, reached.host);
+    json_t *variables = variables_of(&(struct exec_cluster){door, control, buf_text(&names),
+                                                            .ca_file = tls ? files->ca_file : NULL,
+                                                            .endpoints = endpoints, .tls = tls});
     control_reply(request,
                   json_pack("{s:O, s:O, s:O, s:O?, s:s, s:s, s:o}", "endpoint",
                             json_object_get(variables, "TIDEMARK_ENDPOINT"), "control",

@@ -1368,6 +1368,10 @@ components:
           description: A `witness` is a Region of `up --witness`, which holds only witnesses of strong tables.
         state: {$ref: "#/components/schemas/RegionState"}
         address: {type: string, description: "The Region's own port, as `HOST:PORT`."}
+        endpoint:
+          type: string
+          description: >-
+            The front door's `HOST:PORT` for this Region alone, at which connecting can fail. A witness has none.
         pid: {type: [integer, "null"], description: The id of its process. Null while it has none.}
         isolated: {type: boolean, description: Whether `region isolate` has cut all its links.}
         account: {type: string, description: "Its AWS account, as twelve digits. See `up --account`."}

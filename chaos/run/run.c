@@ -227,11 +227,13 @@ static void open_parts(struct run *run)
 {
     for (uint32_t i = 0; i < run->cluster.region_count; i++)
         run->addresses[i] = run->cluster.regions[i].dial;
+    run->endpoints = cluster_list_endpoints(&run->cluster, NULL);
     const struct workload_config workload = {.loop = &run->loop,
                                              .scenario = run->scenario,
                                              .addresses = run->addresses,
                                              .door = run->door_address,
                                              .control = run->control_address,
+                                             .endpoints = run->endpoints,
                                              .service = stacks_url(run->cluster.stacks),
                                              .cluster_key = cluster_auth_key(&run->cluster.auth),
                                              .output = run->program_log,
@@ -315,6 +317,7 @@ static void close_all(struct run *run)
         control_close(run->control);
     if (run->door != NULL)
         door_close(run->door);
+    json_decref(run->endpoints);
     stores_end(run);
     cluster_deinit(&run->cluster);
     loop_deinit(&run->loop);

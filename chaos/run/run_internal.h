@@ -109,6 +109,7 @@ struct run {
     struct cluster cluster;
     struct pg_stores *stores; /* NULL: all Regions use LevelDB */
     struct old_owner old_owners[SCENARIO_REGIONS_MAX];
+    json_t *endpoints; /* of cluster_list_endpoints */
     struct door *door;
     struct control *control;
     struct console_feed feed;

@@ -5,6 +5,7 @@
 
 #include "chaos/workload/exec.h"
 
+#include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -50,6 +51,22 @@ static bool user_has(const char *name)
     return value != NULL && *value != 0;
 }
 
+/* Sets TIDEMARK_ENDPOINT_US_EAST_1 and its like. */
+static void set_endpoints(const struct exec_cluster *cluster, struct text_list *environment)
+{
+    const char *region;
+    json_t *address;
+    json_object_foreach(cluster->endpoints, region, address)
+    {
+        char *name cleanup(text_release) = text_new("TIDEMARK_ENDPOINT_%s", region);
+        char *url cleanup(text_release) =
+            text_new("%s://%s", cluster->tls ? "https" : "http", json_string_value(address));
+        for (char *at = name; *at != 0; at++)
+            *at = (char)(*at == '-' ? '_' : toupper(*at));
+        set(environment, name, url);
+    }
+}
+
 /* `all_services` also sends the calls to other AWS services to the front door. */
 static void set_cluster(const struct exec_cluster *cluster, bool all_services,
                         struct text_list *environment)
@@ -58,6 +75,7 @@ static void set_cluster(const struct exec_cluster *cluster, bool all_services,
     char url[300];
     snprintf(url, sizeof(url), "%s://%s", cluster->tls ? "https" : "http", cluster->door);
     set(environment, "TIDEMARK_ENDPOINT", url);
+    set_endpoints(cluster, environment);
     set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
     set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
     if (cluster->service != NULL) {
@@ -135,6 +153,7 @@ static void build(const struct workload *workload, struct text_list *environment
                                             .control = config->control ? config->control : "",
                                             .regions = buf_text(&names),
                                             .service = config->service,
+                                            .endpoints = config->endpoints,
                                             .seed = config->seed,
                                             .endpoint = workload->settings->endpoint},
                      environment);

@@ -4,6 +4,8 @@
 
 /* Makes the environment in which a user's program finds the cluster. */
 
+#include <jansson.h>
+
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/scenario.h"
 
@@ -14,6 +16,7 @@ struct exec_cluster {
     const char *regions;        /* with commas between them */
     const char *ca_file;        /* may be NULL */
     const char *service;        /* the URL of the switch; NULL: there is none */
+    json_t *endpoints;          /* HOST:PORT by the name of the Region; may be NULL */
     uint64_t seed;
     enum scenario_endpoint endpoint;
     bool tls, explores;

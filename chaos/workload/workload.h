@@ -30,6 +30,7 @@ struct workload_config {
     const char *const *addresses;    /* "127.0.0.1:8001" of each data Region, by index */
     const char *door;                /* of the front door, for exec workloads */
     const char *control;             /* of the control API, likewise */
+    struct json_t *endpoints;        /* as in struct exec_cluster; outlives the workload */
     const char *service;             /* the URL of the switch; NULL: there is none */
     const char *cluster_key; /* under --auth: for the requests of the workload itself; else NULL */
     const char *output;      /* EXEC: the file that takes what the program prints; NULL: ours

@@ -92,7 +92,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- end -}}
 {{- $allowed := list
     "account" "allow_host" "auth" "auto_scaling" "baseline" "capacity" "clock" "copies" "dax" "durability"
-    "functions" "homes" "items" "journal" "kinesis" "limits" "links" "log_level" "mrsc" "parameters"
+    "endpoint_port" "functions" "homes" "items" "journal" "kinesis" "limits" "links" "log_level" "mrsc" "parameters"
     "peer_tls" "realistic" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" -}}
 {{- range $key, $_ := $config -}}
 {{- if not (has $key $allowed) }}{{ fail (printf "config.%s is unknown: expected one of %s" $key (join ", " $allowed)) }}{{ end -}}

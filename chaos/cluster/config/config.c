@@ -200,6 +200,13 @@ bool config_check(const struct config *config, struct buf *error)
                              region_id_name(id));
     }
     uint32_t count = config->region_count + config->witness_count;
+    if (config->port != 0 && config->endpoint_port != 0 &&
+        config->endpoint_port <= config->port + count &&
+        config->port < config->endpoint_port + count)
+        return text_fail(error,
+                         "the endpoints from port %u on would overlap the front door and the "
+                         "regions, which have ports %u to %u: choose another --endpoint-port",
+                         config->endpoint_port, config->port, config->port + count);
     if (config->port != 0 && config->port + count > 65535)
         return text_fail(
             error,

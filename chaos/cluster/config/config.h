@@ -61,15 +61,16 @@ struct config {
     uint32_t region_count;
     uint16_t witnesses[REGION_ID_MAX]; /* none of regions: processes that hold witnesses only */
     uint32_t witness_count;
-    bool only_regions;    /* no further Region is started on demand */
-    bool of_run;          /* the cluster belongs to a scenario or a drill */
-    bool restart_crashed; /* restarts.h */
-    uint16_t port;        /* of the front door; 0: any, and regions get any too */
-    char *control;        /* HOST:PORT */
-    char *allowed_hosts;  /* further names of the control API: NAME,NAME,...; or NULL */
-    char *listen;         /* host of the front door and the regions */
-    char *data;           /* NULL: a temporary directory */
-    char *s3;             /* the directory that stands for S3; NULL: s3 in the data directory */
+    bool only_regions;      /* no further Region is started on demand */
+    bool of_run;            /* the cluster belongs to a scenario or a drill */
+    bool restart_crashed;   /* restarts.h */
+    uint16_t port;          /* of the front door; 0: any, and regions get any too */
+    uint16_t endpoint_port; /* of the first Region's endpoint; 0: each takes a free one */
+    char *control;          /* HOST:PORT */
+    char *allowed_hosts;    /* further names of the control API: NAME,NAME,...; or NULL */
+    char *listen;           /* host of the front door and the regions */
+    char *data;             /* NULL: a temporary directory */
+    char *s3;               /* the directory that stands for S3; NULL: s3 in the data directory */
     char *limits; /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
                      NULL */
     char *tls;    /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */

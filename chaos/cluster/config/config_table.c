@@ -256,6 +256,11 @@ const struct config_setting config_table[] = {
              "takes free ports"},
      MEMBER(port),
      .refusal = "'%.64s' is no port: expected a number from 0 to 65535 (0: any free one)"},
+    {"endpoint_port", {"endpoint-port", "PORT",
+     .help = "The port of the first region's endpoint, at which connecting can fail; the others "
+             "take the ports that follow (default: free ports)"},
+     MEMBER(endpoint_port),
+     .refusal = "'%.64s' is no port: expected a number from 0 to 65535 (0: any free one)"},
     {"control", {.name = "control"}, .set = set_control},
     {"listen", {"listen", "IP", .abbreviations = {"li"},
      .help = "The address of the front door and the regions (default: 127.0.0.1)"},

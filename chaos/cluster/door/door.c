@@ -323,6 +323,7 @@ void door_block(struct door *door, const struct region_process *region, struct b
     if (faults_set(&door->blocks[region->index], rules, server_stats(door->server).accepted,
                    &error))
         door_release(door, region);
+    door_endpoints_update(door, region);
 }
 
 void door_release(struct door *door, const struct region_process *region)
@@ -421,6 +422,8 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
     door->blocks = xcalloc(CLUSTER_MAX, sizeof(*door->blocks));
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         faults_init(&door->blocks[i], 0); /* rules for clients draw nothing */
+    if (!door_endpoints_open(door, error))
+        door_close(steal(&door));
     return door;
 }
 
@@ -473,6 +476,7 @@ void door_close(struct door *door)
     door_faults_deinit(door);
     loop_expect_input(door->route.cluster->loop, NULL);
     server_close(door->server);
+    door_endpoints_close(door);
     loop_task_cancel(&door->shares);
     if (door->recorder.writer != NULL)
         journal_writer_close(door->recorder.writer);

@@ -137,6 +137,14 @@ void door_forward_cancel(struct door_call *call);
 void door_forward_answer(struct door_call *call, const struct http_answer *answer,
                          struct bytes body);
 
+/* ---- door_endpoint.c ---- */
+
+/* False: error says why. door_endpoints_close must follow either way. */
+bool door_endpoints_open(struct door *door, struct buf *error);
+void door_endpoints_close(struct door *door);
+/* The rules for the Region's clients have changed. */
+void door_endpoints_update(struct door *door, const struct region_process *region);
+
 /* ---- door_share.c ---- */
 
 void door_share_init(struct door *door);

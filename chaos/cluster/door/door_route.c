@@ -5,6 +5,7 @@
 
 #include <stdio.h>
 
+#include "chaos/cluster/door/door_endpoint.h"
 #include "chaos/verdict/journal/tally.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -242,12 +243,12 @@ static void refuse_service(struct door_route *route, struct exchange *exchange)
 /* ---- Choosing ---- */
 
 enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
-                             struct bytes *ret_signed_for, struct bytes *ret_named,
-                             struct region_process **ret)
+                             const struct region_process *only, struct bytes *ret_signed_for,
+                             struct bytes *ret_named, struct region_process **ret)
 {
     struct bytes signed_for =
         sigv4_region(http_request_header(request, "authorization"), request->path);
-    struct bytes named = host_region(request->host);
+    struct bytes named = only != NULL ? bytes_text(only->name) : host_region(request->host);
     *ret_signed_for = signed_for;
     *ret_named = named;
     if (sigv4_means_first(signed_for))
@@ -286,7 +287,10 @@ struct region_process *door_route(struct door_route *route, struct exchange *exc
     struct bytes signed_for, named;
     struct region_process *region;
     const struct http_request *request = exchange_request(exchange);
-    enum door_choice choice = door_choose(route->cluster, request, &signed_for, &named, &region);
+    const struct door_listener_config *listener = door_listener_of(exchange);
+    enum door_choice choice =
+        door_choose(route->cluster, request, listener != NULL ? listener->region : NULL,
+                    &signed_for, &named, &region);
     /* A browser asks without a signature, so this may be for any Region, even for one that is up
      * while the assumed one is down. What else is wrong the page learns from its request. */
     if (choice != DOOR_FOUND && cors_is_preflight(request)) {

@@ -45,9 +45,9 @@ enum door_choice {
 };
 
 /* Where a request goes. `signed_for` and `named` are the regions that the signature and the Host
- * name. */
+ * name. At the endpoint of the Region `only`, that Region takes the place of the Host. */
 enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
-                             struct bytes *ret_signed_for, struct bytes *ret_named,
-                             struct region_process **ret);
+                             const struct region_process *only, struct bytes *ret_signed_for,
+                             struct bytes *ret_named, struct region_process **ret);
 
 #endif

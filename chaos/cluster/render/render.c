@@ -151,10 +151,10 @@ static void write_notes(json_t *region, struct buf *notes)
 static void render_regions(json_t *regions, struct buf *to)
 {
     static const struct column columns[] = {
-        {"REGION", .member = "name"}, {"KIND", .member = "kind"},
-        {"STATE", .member = "state"}, {"ADDRESS", .member = "address"},
-        {"PID", "pid", .unit = ""},   {"CONFLICTS", "conflicts", .unit = ""},
-        {"", .member = "notes"},
+        {"REGION", .member = "name"},       {"KIND", .member = "kind"},
+        {"STATE", .member = "state"},       {"ADDRESS", .member = "address"},
+        {"PID", "pid", .unit = ""},         {"CONFLICTS", "conflicts", .unit = ""},
+        {"ENDPOINT", .member = "endpoint"}, {"", .member = "notes"},
     };
     json_t *rows cleanup(json_release) = json_deep_copy(regions);
     json_each(row, rows) {

@@ -222,7 +222,9 @@ bool stacks_open(const struct stacks_config *config, struct buf *error)
     programs.regions = buf_text(&names);
     programs.seed = cluster->config->seed;
     programs.service = stacks->url;
+    programs.endpoints = cluster_list_endpoints(cluster, NULL);
     exec_environment(&programs, &stacks->environment);
+    json_decref(programs.endpoints);
     for (uint32_t i = 0; i < SERVICE_REGIONS_MAX; i++) {
         if ((settings->regions >> i & 1) == 0)
             continue;

@@ -372,11 +372,16 @@ static void on_line(void *context, struct bytes line)
         return;
     for (uint32_t i = 0; i < config->region_count; i++)
         buf_printf(&regions, "%s%s", i > 0 ? "," : "", region_id_name(config->regions[i]));
+    json_t *endpoints cleanup(json_release) = json_object();
+    json_each(region, json_object_get(screen, "regions"))
+        json_object_set(endpoints, json_get_text(region, "name"),
+                        json_object_get(region, "endpoint"));
     exec_environment(&(struct exec_cluster){.door = json_get_text(screen, "endpoint"),
                                             .control = control,
                                             .regions = buf_text(&regions),
                                             .ca_file = json_get_text(tls, "ca_file"),
                                             .service = json_get_text(screen, "service_url"),
+                                            .endpoints = endpoints,
                                             .seed = config->seed,
                                             .tls = tls != NULL,
                                             .explores = true},

@@ -323,6 +323,11 @@ class Cluster:
     def endpoint(self, region=None, scheme="http"):
         return f"{scheme}://127.0.0.1:{self.port(region) if region else self.front}"
 
+    def endpoint_port(self, region):
+        """Of the front door's listener for this Region alone."""
+        sites = self._ask_control("GET", "/v1/regions")
+        return next(int(site["endpoint"].rpartition(":")[2]) for site in sites if site["name"] == region)
+
     def ca_file(self):
         """Of `--tls auto`."""
         return os.path.join(self.data, "regions", "tls", "clients", "ca.crt")

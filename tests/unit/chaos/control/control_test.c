@@ -134,7 +134,8 @@ static void the_signature_then_the_host_choose_the_region(void **state)
         }
         struct bytes signed_for, named;
         struct region_process *process = NULL;
-        enum door_choice choice = door_choose(&cluster, &request, &signed_for, &named, &process);
+        enum door_choice choice =
+            door_choose(&cluster, &request, NULL, &signed_for, &named, &process);
         if (choice != cases[i].choice)
             fail_msg("case %zu: choice %d", i, (int)choice);
         if (cases[i].region != NULL)
@@ -145,7 +146,7 @@ static void the_signature_then_the_host_choose_the_region(void **state)
                                        .host = bytes_literal("us-east-1.localhost")};
         struct bytes signed_for, named;
         struct region_process *process = NULL;
-        assert_int_equal(door_choose(&cluster, &request, &signed_for, &named, &process),
+        assert_int_equal(door_choose(&cluster, &request, NULL, &signed_for, &named, &process),
                          DOOR_ADMIN);
     }
 }

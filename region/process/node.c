@@ -182,7 +182,8 @@ static bool listen_on_ports(struct node *node, char *error, size_t error_len)
                                    .grpc = on_grpc,
                                    .handshake_failed = on_peer_handshake_failed,
                                    .context = node};
-    struct server_tls tls = {config->tls_certificate, config->tls_key, config->tls_optional, NULL};
+    struct server_tls tls = {config->tls_certificate, config->tls_key,
+                             .optional = config->tls_optional};
     node->server = server_listen(node->loop, config->listen, &config->server, &tls, &clients, error,
                                  error_len);
     if (!node->server)

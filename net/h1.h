@@ -75,6 +75,8 @@ static inline bool h1_is_idle(const struct h1 *h1)
 
 void h1_respond(struct exchange *exchange, int status, const struct http_header *headers,
                 uint32_t header_count, struct bytes body);
+void h1_send_head(struct exchange *exchange, int status, const struct http_header *headers,
+                  uint32_t header_count, size_t body_len);
 void h1_abort(struct exchange *exchange);
 /* Has the connection closed, without a further answer. */
 void h1_break(struct h1 *h1);

@@ -95,6 +95,19 @@ void h1_respond(struct exchange *exchange, int status, const struct http_header 
     answer(exchange->h1, exchange, status, headers, header_count, body);
 }
 
+void h1_send_head(struct exchange *exchange, int status, const struct http_header *headers,
+                  uint32_t header_count, size_t body_len)
+{
+    struct http_host *host = exchange->host;
+    const struct http_answer_head head = {.status = status,
+                                          .headers = headers,
+                                          .header_count = header_count,
+                                          .body_len = body_len,
+                                          .date = host->pool->date};
+    host->wake(host);
+    http_append_answer_head(host->out, &head, 0);
+}
+
 void h1_break(struct h1 *h1)
 {
     h1->deaf = h1->broken = true;

@@ -173,8 +173,8 @@ static void settle(struct exchange *exchange)
     exchange_release(exchange);
 }
 
-void h2_respond(struct exchange *exchange, int status, const struct http_header *headers,
-                uint32_t header_count, struct bytes body)
+bool h2_send_head(struct exchange *exchange, int status, const struct http_header *headers,
+                  uint32_t header_count, size_t body_len)
 {
     struct h2_stream *stream = exchange->stream;
     struct http_header all[RESPONSE_HEADERS_MAX + 3];
@@ -182,7 +182,7 @@ void h2_respond(struct exchange *exchange, int status, const struct http_header 
     check(header_count <= RESPONSE_HEADERS_MAX);
     struct bytes status_digits =
         bytes_make(status_text, decimal_encode(status_text, (uint64_t)status));
-    struct bytes length_digits = bytes_make(length_text, decimal_encode(length_text, body.len));
+    struct bytes length_digits = bytes_make(length_text, decimal_encode(length_text, body_len));
     uint32_t count = 0;
     bool dated = false;
     all[count++] = (struct http_header){bytes_literal(":status"), status_digits};
@@ -197,12 +197,18 @@ void h2_respond(struct exchange *exchange, int status, const struct http_header 
                                             bytes_make(exchange->host->pool->date, HTTP_DATE_LEN)};
     if (status >= 200 && status != 204)
         all[count++] = (struct http_header){bytes_literal("content-length"), length_digits};
-    bool has_body = body.len && !exchange->is_head && status != 204 && status != 304;
+    bool has_body = body_len && !exchange->is_head && status != 204 && status != 304;
     h2_stream_respond(stream, all, count, !has_body);
     stream->since_ms = exchange->host->now_ms;
-    if (has_body) {
-        h2_stream_write(stream, body);
-        h2_stream_end(stream, NULL, 0);
+    return has_body;
+}
+
+void h2_respond(struct exchange *exchange, int status, const struct http_header *headers,
+                uint32_t header_count, struct bytes body)
+{
+    if (h2_send_head(exchange, status, headers, header_count, body.len)) {
+        h2_stream_write(exchange->stream, body);
+        h2_stream_end(exchange->stream, NULL, 0);
     }
     settle(exchange);
 }

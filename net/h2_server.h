@@ -16,6 +16,9 @@ void h2_server_config(const struct server_limits *limits, struct h2_config *ret_
 
 void h2_respond(struct exchange *exchange, int status, const struct http_header *headers,
                 uint32_t header_count, struct bytes body);
+/* Returns whether a body must follow. */
+bool h2_send_head(struct exchange *exchange, int status, const struct http_header *headers,
+                  uint32_t header_count, size_t body_len);
 void h2_abort(struct exchange *exchange);
 
 #endif

@@ -153,6 +153,10 @@ bool exchange_has_room(struct exchange *exchange, size_t len);
  * exchange is gone afterwards. */
 void exchange_respond(struct exchange *exchange, int status, const struct http_header *headers,
                       uint32_t header_count, struct bytes body);
+/* Sends only the head of an answer, which announces a body. The exchange must not follow another
+ * (exchange_follows), and can then only be aborted. An inner client gets nothing. */
+void exchange_send_head(struct exchange *exchange, int status, const struct http_header *headers,
+                        uint32_t header_count, size_t body_len);
 /* No answer: closes the connection (HTTP/1.1) or resets the stream (HTTP/2), as a lost server
  * would. */
 void exchange_abort(struct exchange *exchange);

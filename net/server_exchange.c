@@ -252,6 +252,19 @@ void exchange_respond(struct exchange *exchange, int status, const struct http_h
         respond(exchange, status, headers, header_count, body);
 }
 
+void exchange_send_head(struct exchange *exchange, int status, const struct http_header *headers,
+                        uint32_t header_count, size_t body_len)
+{
+    check(exchange->life.state == EXCHANGE_HANDED);
+    check(!exchange_follows(exchange));
+    if (exchange_gone(exchange))
+        return;
+    if (exchange->h1)
+        h1_send_head(exchange, status, headers, header_count, body_len);
+    else if (exchange->stream)
+        h2_send_head(exchange, status, headers, header_count, body_len);
+}
+
 void exchange_disconnect(struct exchange *exchange)
 {
     if (exchange->h1)

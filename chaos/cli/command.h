@@ -91,9 +91,9 @@ struct invocation {
     bool json;
 
     const char *table, *index, *region, *regions, *endpoint, *since, *until, *wait, *out;
-    const char *error, *operations, *percent, *reason, *key; /* api */
-    json_t *tables;                                          /* of a --table that can be repeated */
-    json_t *thresholds;                                      /* report */
+    const char *error, *operations, *percent, *reason, *key, *jitter; /* api */
+    json_t *tables;     /* of a --table that can be repeated */
+    json_t *thresholds; /* report */
     bool routed;
     const char *units;                            /* report */
     const char *mode, *settle, *to, *from, *only; /* home */
@@ -132,5 +132,8 @@ bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint6
 #define COMMAND_TIMEOUT_REFUSAL "--timeout: expected a time such as 500ms or 30s, at most 1h"
 /* Says what was expected in place of a word, and returns EXIT_USAGE. */
 int command_refuse_word(const char *expected, const char *came);
+
+/* Reads a TIME of a command's form: whole milliseconds, with or without a unit, up to an hour. */
+bool command_read_ms(const char *word, uint64_t *ret);
 
 #endif

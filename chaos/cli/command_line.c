@@ -92,7 +92,7 @@ static bool is_zone_name(const char *word)
     return zone_find(word) != 0;
 }
 
-static bool read_ms(const char *word, uint64_t *ret)
+bool command_read_ms(const char *word, uint64_t *ret)
 {
     uint64_t ns;
     if (!value_time(bytes_text(word), &ns))
@@ -129,7 +129,7 @@ static int take_word(struct invocation *invocation, int index)
     const struct word_type *type = get_type(buf_text(&name));
     const char *word = invocation->words.at[index];
     uint64_t number = 0;
-    if (type->allowed != NULL ? !type->allowed(word) : !read_ms(word, &number))
+    if (type->allowed != NULL ? !type->allowed(word) : !command_read_ms(word, &number))
         return command_refuse_word(type->expected, word);
     json_object_set_new(invocation->values, buf_text(&name),
                         type->allowed != NULL ? json_string(word)

@@ -190,15 +190,21 @@ const struct command command_table[] = {
      .run = forget_command},
 
     {"api fail|throttle R", "make R answer requests with an error",
-     "Makes a Region answer requests with an error.\v"
+     "Makes a Region answer requests with an error, or late.\v"
+     "delay carries a request out at once, and holds its response. "
      "throttle with --reason, --index or --key throttles only what these match, and gives AWS's "
      "reasons. heal ends all such faults in the Region, or those that match the options.\n\n"
      EXIT_CODES,
-     .usage = "fail|throttle|heal REGION", .expected = "api fail|throttle|heal REGION",
+     OPTIONS({"jitter", "TIME", "For delay: vary it by up to this time, in both directions",
+              MEMBER(jitter)}),
+     .usage = "fail|throttle|heal REGION\ndelay REGION TIME",
+     .expected = "api fail|throttle|heal REGION, or tidemark api delay REGION TIME",
      .shared = "control|json|error|operations|percent|table|reason|index|key",
      POST("/v1/regions/$R/api-$VERB"), .render = render_api_faults, .run = api_command,
-     .overview = {"api fail|throttle|heal R", "make R answer requests with an error, or end that"}},
-    {"api heal R", "end these errors, or those that match the options",
+     .overview = {"api VERB R", "fail, throttle or delay the requests to R, or heal"}},
+    {"api delay R TIME", "make the responses of R come late",
+     POST("/v1/regions/$R/api-delay"), .render = render_api_faults, .run = api_command},
+    {"api heal R", "end these faults, or those that match the options",
      POST("/v1/regions/$R/api-heal"), .render = render_api_faults, .run = api_command},
 
     {"zone stop|start R ZONE", "stop the zone a, b or c of R; start it",

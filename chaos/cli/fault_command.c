@@ -110,6 +110,15 @@ int api_command(struct invocation *invocation)
     struct buf why cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
     json_t *body cleanup(json_release) = api_body(invocation);
     check(api_fault_find_verb(invocation->words.at[1], &verb));
+    uint64_t jitter_ms = 0;
+    if (invocation->jitter != NULL && verb != API_FAULT_DELAY)
+        return terminal_refuse("--jitter is for `tidemark api delay` only");
+    if (invocation->jitter != NULL && !command_read_ms(invocation->jitter, &jitter_ms))
+        return command_refuse_word("a jitter such as 50ms, at most 1h", invocation->jitter);
+    if (verb == API_FAULT_DELAY)
+        json_object_update_new(body, json_pack("{s:O, s:I}", "delay_ms",
+                                               json_object_get(invocation->values, "TIME"),
+                                               "jitter_ms", (json_int_t)jitter_ms));
     if (!api_fault_read(verb, body, &why, &fault) ||
         (verb != API_FAULT_HEAL && !check_target(invocation, &fault, &why)))
         return terminal_refuse(buf_text(&why));

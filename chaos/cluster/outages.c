@@ -101,6 +101,22 @@ bool outages_stops_writes(double share, const struct op_set *operations)
     return writes && share >= 0.5;
 }
 
+/* The share of a fault's delays that reach OUTAGE_SLOW_MS. They are uniform within the jitter. */
+static double slow_share(const struct api_fault *fault)
+{
+    double beyond_ms = (double)fault->delay_ms + fault->jitter_ms - OUTAGE_SLOW_MS;
+    if (beyond_ms >= 2.0 * fault->jitter_ms)
+        return 1;
+    return beyond_ms > 0 ? beyond_ms / (2.0 * fault->jitter_ms) : 0;
+}
+
+bool outages_api_stops_writes(const struct api_fault *fault)
+{
+    double share = fault->percent / 100 * (fault->delay_ms > 0 ? slow_share(fault) : 1);
+    return throttle_aim_stops_writes(&fault->aim) &&
+           outages_stops_writes(share, &fault->operations);
+}
+
 static bool has_quorum(const struct region_process *region)
 {
     const struct region_status *status = region->last_status;
@@ -114,8 +130,7 @@ static bool has_cause(const struct region_process *region, const char *table)
 {
     for (uint32_t i = 0; i < region->api.faults.count; i++) {
         const struct api_fault *fault = &region->api.faults.at[i];
-        if (strcmp(fault->table, table) == 0 && throttle_aim_stops_writes(&fault->aim) &&
-            outages_stops_writes(fault->percent / 100, &fault->operations))
+        if (strcmp(fault->table, table) == 0 && outages_api_stops_writes(fault))
             return true;
     }
     return *table == 0 &&

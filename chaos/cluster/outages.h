@@ -57,6 +57,10 @@ void outages_update(struct region_process *region);
 void outages_take_line(struct region_process *region, struct bytes line);
 /* Whether errors for this share of these operations (NULL or empty: all) are an outage. */
 bool outages_stops_writes(double share, const struct op_set *operations);
+enum { OUTAGE_SLOW_MS = 1000 }; /* a request that is delayed so long counts as failed */
+struct api_fault;
+/* Whether the fault is an outage of the tables that it hits. */
+bool outages_api_stops_writes(const struct api_fault *fault);
 bool outages_serves(const struct region_process *region, const char *table);
 bool outages_goes_on(const struct outages *outages, uint64_t down_ms);
 

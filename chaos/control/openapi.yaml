@@ -441,6 +441,25 @@ routes:
       409: As for `api-fail`.
       503: As for `api-fail`.
 
+  POST /v1/regions/{region}/api-delay:
+    description: The Region carries each request out at once, and the front door holds its response.
+    body:
+      allOf: [$ref: "#/components/schemas/ApiFaultScope", $ref: "#/components/schemas/ApiFaultShare"]
+      type: object
+      required: [delay_ms]
+      properties:
+        delay_ms: {type: integer, minimum: 1, maximum: 3600000, description: How long a response is held.}
+        jitter_ms:
+          type: integer
+          minimum: 0
+          maximum: 3600000
+          default: 0
+          description: Each delay is longer or shorter by up to this time.
+    answer: {$ref: "#/components/schemas/RegionWithApiFaults"}
+    errors:
+      409: As for `api-fail`.
+      503: As for `api-fail`.
+
   POST /v1/regions/{region}/api-heal:
     description: It ends the faults that were set with all the values of the body. Without a body, it ends all.
     body:
@@ -1506,11 +1525,13 @@ components:
           description: The microseconds that it gains in each second. Negative if it loses time.
 
     ApiFault:
-      description: A fault that makes a Region answer requests with an error.
+      description: A fault that makes a Region answer requests with an error, or late.
       type: object
       required: [percent]
       properties:
-        percent: {type: number, description: "The share of the requests, or of a batch's keys, that get the error."}
+        percent: {type: number, description: "The share of the requests, or of a batch's keys, that it hits."}
+        delay_ms: {type: integer, description: How long a response is held. A fault with a delay has no error.}
+        jitter_ms: {type: integer, description: "How far that delay varies, in both directions."}
         error:
           type: string
           description: The name of the error. Absent beside `reason`, `index` or `key`, which decide the error.

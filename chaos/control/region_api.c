@@ -364,6 +364,10 @@ bool region_api_faults_command(const struct control_request *request, struct buf
     struct api_fault fault;
     const char *before = " --operations ";
     check(api_fault_read((enum api_fault_verb)request->route->variant, request->body, to, &fault));
+    if (fault.delay_ms > 0)
+        buf_printf(to, " %ums", fault.delay_ms);
+    if (fault.jitter_ms > 0)
+        buf_printf(to, " --jitter %ums", fault.jitter_ms);
     if (json_object_get(request->body, "error") != NULL)
         buf_printf(to, " --error %s", api_error_name(fault.error));
     for (enum op_kind kind = 0; kind < OP_KIND_COUNT; kind++) {

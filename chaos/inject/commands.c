@@ -268,10 +268,12 @@ void commands_clock(struct inject *inject, const struct region_process *region, 
     tell_again(inject, region, TOPIC_CLOCK, shared);
 }
 
-/* ---- Errors of the API. Those that differ only in their error are one fault. ---- */
+/* ---- Errors and delays of the API. Those that differ only in their error are one fault. ---- */
 
 static enum scenario_verb verb_of_error(const struct api_fault *error)
 {
+    if (error->delay_ms > 0)
+        return VERB_API_DELAY;
     return api_error_throttles(error->error) ? VERB_API_THROTTLE : VERB_API_ERROR;
 }
 
@@ -282,15 +284,27 @@ static bool is_of(const struct api_fault *error, enum scenario_verb verb, const 
     return verb_of_error(error) == verb && strcmp(buf_text(&own), scope) == 0;
 }
 
-/* A sum that changes with each error and share. 0: the list has none of this fault. */
+/* A sum that changes with each error, delay and share. 0: the list has none of this fault. */
 static uint64_t sum_errors(const struct api_fault_list *list, enum scenario_verb verb,
                            const char *scope)
 {
     uint64_t sum = 0;
     for (const struct api_fault *at = list->at; at < list->at + list->count; at++)
         if (is_of(at, verb, scope))
-            sum += (uint64_t)at->error << 32 | (uint64_t)(at->percent * 1e6);
+            sum += ((uint64_t)at->error + at->delay_ms) << 32 |
+                   ((uint64_t)(at->percent * 1e6) + at->jitter_ms);
     return sum;
+}
+
+const struct api_fault *commands_find_delay(const struct fault *fault)
+{
+    if (!fault->of_command || fault->active.spec->verb != VERB_API_DELAY)
+        return NULL;
+    const struct api_fault_list *list = &region_of(fault)->api.faults;
+    for (const struct api_fault *at = list->at; at < list->at + list->count; at++)
+        if (is_of(at, VERB_API_DELAY, fault->record->scope))
+            return at;
+    return NULL;
 }
 
 static void end_errors(struct fault *fault)
@@ -303,18 +317,15 @@ static void end_errors(struct fault *fault)
             list->at[kept++] = list->at[i];
     list->count = kept;
     region->api.untold = true; /* fault_target_tick tells it */
+    inject_degrade(fault->inject, region);
 }
 
 static bool is_healed(const struct scenario_fault *spec, const struct api_fault *healed)
 {
     struct api_fault_list one = {.count = 1};
-    if (spec->verb != VERB_API_ERROR && spec->verb != VERB_API_THROTTLE)
+    if (!scenario_verb_has(spec->verb, VERB_OF_API))
         return false;
-    one.at[0] = (struct api_fault){
-        .error = spec->verb == VERB_API_ERROR ? faults_find_error(spec->error) : API_THROTTLED,
-        .operations = scenario_fault_operations(spec),
-        .aim = throttle_aim_make(spec->reason, spec->index, spec->key)};
-    snprintf(one.at[0].table, sizeof(one.at[0].table), "%s", spec->table ? spec->table : "");
+    one.at[0] = api_fault_of_spec(spec);
     api_fault_heal(&one, healed);
     return one.count == 0;
 }
@@ -340,6 +351,7 @@ void commands_api(struct inject *inject, const struct region_process *region,
         wanted.setting = sum_errors(list, wanted.verb, wanted.scope);
         command_fault_hold(inject, &wanted);
     }
+    inject_degrade(inject, region);
 }
 
 void commands_action(struct inject *inject, const struct region_process *region,

@@ -86,7 +86,8 @@ void fault_log_begin(struct fault *fault, const char *cause)
         !make_room(inject))
         return;
     fault->logged = evidence_fault(evidence);
-    *fault->logged = (struct evidence_fault){.from_ns = fault->record->from_ns, .effective = true};
+    *fault->logged = (struct evidence_fault){
+        .from_ns = fault->record->from_ns, .effective = true, .missed = degrade_has_missed(fault)};
     if (fault->record->from_ns > inject->log.latest_ns)
         inject->log.latest_ns = fault->record->from_ns;
     if (!evidence->unscripted)

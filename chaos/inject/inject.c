@@ -428,6 +428,8 @@ void inject_free(struct inject *inject)
         fault_end(fault);
         finish(fault);
     }
+    if (inject->config.door != NULL) /* the delays of commands would report their hits here */
+        door_degrade_clear(inject->config.door);
     fault_log_deinit(inject);
     for (uint32_t i = 0; i < inject->target_count; i++)
         fault_target_deinit(&inject->targets[i]);

@@ -13,6 +13,7 @@
 
 #include <jansson.h>
 
+#include "chaos/cluster/door/door_degrade.h"
 #include "chaos/cluster/door/door_faults.h"
 #include "chaos/inject/disk.h"
 #include "chaos/inject/inject.h"
@@ -313,5 +314,17 @@ void fault_note_state(struct fault *fault, const struct fault_target *target);
 
 /* A Region's faults at its own boundaries, as PUT /tidemark/faults takes them (verbs_region.c). */
 json_t *region_faults(const struct fault_target *target);
+
+/* verbs_degrade.c */
+extern const struct verb verb_degrade;
+/* A fault on clients, in the terms of `tidemark api`. */
+struct api_fault api_fault_of_spec(const struct scenario_fault *spec);
+/* Whether only the front door applies the fault, and it has hit no request so far. */
+bool degrade_has_missed(const struct fault *fault);
+/* Gives the front door the Region's rules anew. `inject` may be NULL. */
+void inject_degrade(struct inject *inject, const struct region_process *region);
+
+/* commands.c: the settings of a fault of `tidemark api delay`. NULL: it is another fault. */
+const struct api_fault *commands_find_delay(const struct fault *fault);
 
 #endif

@@ -5,21 +5,20 @@
 
 #include "chaos/inject/inject_internal.h"
 
-static const uint64_t STALLED_DISK_NS = 1000 * NS_PER_MS;
+static const uint64_t STALLED_DISK_NS = OUTAGE_SLOW_MS * NS_PER_MS;
 
 static bool stops_api(const struct scenario_fault *spec)
 {
-    const struct op_set operations = scenario_fault_operations(spec);
-    const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
-    return spec->table == NULL && throttle_aim_stops_writes(&aim) &&
-           outages_stops_writes(spec->share, &operations);
+    const struct api_fault fault = api_fault_of_spec(spec);
+    return spec->table == NULL && outages_api_stops_writes(&fault);
 }
 
 static bool stops_writes(const struct scenario_fault *spec)
 {
     switch ((int)spec->verb) {
-    case VERB_CLIENT_BLOCK:
-        return spec->how != SCENARIO_RESET; /* after a reset a client connects again at once */
+    case VERB_CLIENT_BLOCK: /* after a reset a client connects again at once */
+        return spec->how != SCENARIO_RESET && outages_stops_writes(spec->share, NULL);
+    case VERB_API_DELAY:
     case VERB_API_ERROR:
     case VERB_API_THROTTLE:
         return stops_api(spec);

@@ -45,6 +45,8 @@ static const struct verb *const verbs[SCENARIO_VERB_COUNT] = {
     [VERB_LEADER_TRANSFER] = &verb_transfer,
     [VERB_API_ERROR] = &verb_rule,
     [VERB_API_THROTTLE] = &verb_rule,
+    [VERB_API_DELAY] = &verb_degrade,
+    [VERB_DNS_FAIL] = &verb_rule,
     [VERB_STREAM_SPLIT] = &verb_split,
     [VERB_RANGE_SPLIT] = &verb_split,
     [VERB_STORE_CUT] = &verb_store_cut,
@@ -68,6 +70,8 @@ const struct verb *verb_of(const struct scenario_fault *spec)
 {
     if (spec->verb == VERB_REPLICATION_PAUSE && spec->table != NULL)
         return &verb_pause_table;
+    if (scenario_fault_degrades(spec))
+        return &verb_degrade;
     bool swallows = spec->verb == VERB_PARTITION && spec->how == SCENARIO_BLACKHOLE;
     bool sets = setting_of_verb(spec->verb) < SETTING_COUNT;
     return swallows ? &verb_blackhole : sets ? &verb_setting : verbs[spec->verb];

@@ -46,12 +46,18 @@ static json_t *request_rule(const struct fault *fault, const char *error)
     return rule;
 }
 
+static bool blocks_clients(enum scenario_verb verb)
+{
+    return verb == VERB_CLIENT_BLOCK || verb == VERB_DNS_FAIL;
+}
+
 static json_t *rule_of(const struct fault *fault, uint8_t target)
 {
     enum scenario_verb verb = fault->active.spec->verb;
-    if (verb == VERB_CLIENT_BLOCK)
+    if (blocks_clients(verb))
         return json_pack("{s:s, s:s, s:b}", "kind", "clients", "how",
-                         scenario_how_name(fault->active.spec->how), "direct", true);
+                         verb == VERB_DNS_FAIL ? "dns" : scenario_how_name(fault->active.spec->how),
+                         "direct", true);
     if (verb == VERB_API_THROTTLE)
         return request_rule(fault, "ProvisionedThroughputExceededException");
     if (verb == VERB_API_ERROR)
@@ -122,7 +128,7 @@ static void tell_door(struct fault *fault, struct fault_target *target)
 static void rule_changed(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
-        if (fault->active.spec->verb == VERB_CLIENT_BLOCK)
+        if (blocks_clients(fault->active.spec->verb))
             tell_door(fault, target);
         fault_target_changed(target, TOPIC_RULES);
     }
@@ -140,9 +146,9 @@ static void rule_evidence(struct fault *fault)
     }
     bool of_api = verb == VERB_API_ERROR || verb == VERB_API_THROTTLE;
     fault_note(fault, "%" PRIu64 " %s%s %s", hits,
-               verb == VERB_LINK_CORRUPT             ? "byte"
-               : of_api || verb == VERB_CLIENT_BLOCK ? "request"
-                                                     : "message",
+               verb == VERB_LINK_CORRUPT        ? "byte"
+               : of_api || blocks_clients(verb) ? "request"
+                                                : "message",
                plural(hits),
                verb == VERB_LINK_LOSS                            ? "lost"
                : verb == VERB_LINK_DUPLICATE                     ? "doubled"

@@ -18,6 +18,7 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/door/door_degrade.h"
 #include "chaos/cluster/render/render_notes.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
@@ -223,6 +224,12 @@ void run_end_faults(struct run *run)
     fault_api_close(steal(&run->fault_api));
 }
 
+static bool needs_door(void *context, uint8_t region_index)
+{
+    const struct run *run = context;
+    return door_degrades(run->door, &run->cluster.regions[region_index]);
+}
+
 static void open_parts(struct run *run)
 {
     for (uint32_t i = 0; i < run->cluster.region_count; i++)
@@ -238,6 +245,8 @@ static void open_parts(struct run *run)
                                              .cluster_key = cluster_auth_key(&run->cluster.auth),
                                              .output = run->program_log,
                                              .history = &run->evidence.history,
+                                             .needs_door = needs_door,
+                                             .context = run,
                                              .seed = run->options->seed};
     run->watch = watch_new(&run->cluster, &run->evidence);
     const struct inject_config inject = {.loop = &run->loop,

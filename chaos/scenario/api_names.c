@@ -76,13 +76,29 @@ static void check_item_operation(struct reader *reader, const struct node *node,
                 buf_text(&names));
 }
 
+static void check_error(struct reader *reader, const struct node *node,
+                        const struct scenario_fault *fault)
+{
+    check_name(reader, node, "error", fault->error, scenario_errors);
+    if (fault->form == SCENARIO_FORM_HTML)
+        reader_fail(reader, node, "`form: html` is a 503 that names no error: leave 'error' out");
+    for (enum api_error error = API_OK + 1; error < API_ERROR_COUNT && fault->applied; error++) {
+        if (strcmp(api_error_name(error), fault->error) != 0 || api_error_status(error) >= 500)
+            continue;
+        reader_fail(reader, node,
+                    "%s says that nothing was done: with `applied`, expected %s or %s",
+                    fault->error, api_error_name(API_INTERNAL), api_error_name(API_UNAVAILABLE));
+        return;
+    }
+}
+
 void scenario_check_api(struct reader *reader, const struct node *node,
                         const struct scenario_fault *fault)
 {
     const struct node *error = node_find(node, "error");
     const struct node *operations = node_find(node, "operations");
     if (error != NULL && fault->error != NULL)
-        check_name(reader, error, "error", fault->error, scenario_errors);
+        check_error(reader, error, fault);
     if (fault->reason != NULL)
         check_name(reader, node_find(node, "reason"), "reason", fault->reason, reasons);
     if (fault->reason != NULL && fault->index != NULL &&

@@ -268,7 +268,7 @@ static void check_whole_ms(struct reader *reader, const struct node *node,
 {
     uint64_t whole = PARAM_BIT(PERIOD) | PARAM_BIT(DOWN) | PARAM_BIT(OFFSET);
     if (scenario_verb_has(fault->verb, VERB_DELAY_IN_MS))
-        whole |= PARAM_BIT(DELAY);
+        whole |= PARAM_BIT(DELAY) | PARAM_BIT(JITTER);
     for (uint32_t i = 0; i < SCENARIO_PARAM_COUNT; i++) {
         const struct field *field = &scenario_shape_params.at[i];
         int64_t ns = 0;

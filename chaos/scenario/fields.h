@@ -131,8 +131,8 @@ extern const struct shape scenario_shape_top, scenario_shape_cluster, scenario_s
     scenario_shape_fault, scenario_shape_service;
 extern const struct shape scenario_shape_params; /* of a fault, by enum scenario_param */
 extern const struct choice scenario_modes[], scenario_distributions[], scenario_directions[],
-    scenario_shapes[], scenario_hows[], scenario_files[], scenario_calls[], scenario_signals[],
-    scenario_kinds[], scenario_zones[];
+    scenario_shapes[], scenario_hows[], scenario_forms[], scenario_files[], scenario_calls[],
+    scenario_signals[], scenario_kinds[], scenario_zones[];
 
 /* Places in the tables of those keys whose presence matters by itself. */
 enum link_key { LINK_RTT, LINK_DELAY, LINK_JITTER, LINK_BANDWIDTH, LINK_DISTRIBUTION, LINK_LAG };

@@ -205,8 +205,8 @@ static void draw_fault(struct reader *reader, struct rng *rng, const double *wei
     for (uint32_t i = 0; i < SCENARIO_PARAM_COUNT; i++) {
         if (((info->required | info->optional) >> i & 1) == 0)
             continue;
-        bool whole =
-            verb == VERB_DISK_SLOW && i == PARAM_PERCENT; /* each call, as it must be met */
+        /* A slow disk must be met. A block draws no share, so that seeds keep their faults. */
+        bool whole = (verb == VERB_DISK_SLOW || verb == VERB_CLIENT_BLOCK) && i == PARAM_PERCENT;
         field_set_standard(reader, &scenario_shape_params.at[i], ret);
         if (!whole && draw_param(rng, &reader->scenario->cluster, i, hold_ns, ret))
             ret->given |= UINT64_C(1) << i;

@@ -55,7 +55,14 @@ enum scenario_distribution {
     SCENARIO_PARETO_NORMAL
 };
 enum scenario_direction { SCENARIO_ONE_WAY, SCENARIO_BOTH_WAYS };
-enum scenario_how { SCENARIO_CUT, SCENARIO_BLACKHOLE, SCENARIO_REFUSE, SCENARIO_RESET };
+enum scenario_how {
+    SCENARIO_CUT,
+    SCENARIO_BLACKHOLE,
+    SCENARIO_REFUSE,
+    SCENARIO_RESET,
+    SCENARIO_STALL
+};
+enum scenario_form { SCENARIO_FORM_JSON, SCENARIO_FORM_HTML };
 enum scenario_files {
     SCENARIO_FILES_ANY,
     SCENARIO_FILES_LOG,
@@ -270,7 +277,8 @@ struct scenario_fault {
     const char *fault;                /* id of another, for undo */
     struct scenario_texts operations; /* none: all */
     uint8_t kind;                     /* enum request_fault */
-    bool every, keep;
+    uint8_t form;                     /* enum scenario_form */
+    bool every, keep, applied;
     uint64_t nth, unreplicated;
 };
 
@@ -278,6 +286,8 @@ struct scenario_fault {
 uint32_t scenario_fault_percent(const struct scenario_fault *fault);
 /* The operations that it names; empty: all. */
 struct op_set scenario_fault_operations(const struct scenario_fault *spec);
+/* Whether only the front door applies it (chaos/cluster/door/door_degrade.h). */
+bool scenario_fault_degrades(const struct scenario_fault *spec);
 /* Whether it acts on one table alone, and has no effect without it. */
 bool scenario_fault_needs_table(const struct scenario_fault *spec);
 

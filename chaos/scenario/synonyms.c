@@ -107,6 +107,8 @@ static const struct {
      NULL},
     {"replication.lag", {"lag", "replication.delay", "replication.slow", "link.lag"}, NULL},
     {"client.block", {"aws:network:disrupt-connectivity"}, NULL},
+    {"api.delay", {"api.slow", "api.latency"}, NULL},
+    {"dns.fail", {"dns", "dnschaos"}, NULL},
     {"api.throttle", {"aws:fis:inject-api-throttle-error", "throttle"}, NULL},
     {"api.error",
      {"aws:fis:inject-api-internal-error", "aws:fis:inject-api-unavailable-error"},

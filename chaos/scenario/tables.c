@@ -26,11 +26,11 @@ const struct choice scenario_shapes[] = {{"one", SCENARIO_ONE},
                                          {"asymmetric", SCENARIO_ASYMMETRIC},
                                          {"swizzle", SCENARIO_SWIZZLE},
                                          {NULL, 0}};
-const struct choice scenario_hows[] = {{"cut", SCENARIO_CUT},
-                                       {"blackhole", SCENARIO_BLACKHOLE},
-                                       {"refuse", SCENARIO_REFUSE},
-                                       {"reset", SCENARIO_RESET},
-                                       {NULL, 0}};
+const struct choice scenario_hows[] = {
+    {"cut", SCENARIO_CUT},     {"blackhole", SCENARIO_BLACKHOLE}, {"refuse", SCENARIO_REFUSE},
+    {"reset", SCENARIO_RESET}, {"stall", SCENARIO_STALL},         {NULL, 0}};
+const struct choice scenario_forms[] = {
+    {"json", SCENARIO_FORM_JSON}, {"html", SCENARIO_FORM_HTML}, {NULL, 0}};
 const struct choice scenario_files[] = {{"any", SCENARIO_FILES_ANY},
                                         {"log", SCENARIO_FILES_LOG},
                                         {"tables", SCENARIO_FILES_TABLES},

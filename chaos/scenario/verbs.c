@@ -60,6 +60,13 @@ struct op_set scenario_fault_operations(const struct scenario_fault *spec)
     return operations;
 }
 
+bool scenario_fault_degrades(const struct scenario_fault *spec)
+{
+    if (spec->verb == VERB_CLIENT_BLOCK)
+        return spec->how == SCENARIO_STALL || spec->share < 1;
+    return spec->verb == VERB_API_DELAY || spec->applied || spec->form == SCENARIO_FORM_HTML;
+}
+
 bool scenario_fault_needs_table(const struct scenario_fault *spec)
 {
     return ((spec->verb == VERB_REPLICATION_PAUSE || spec->verb == VERB_REPLICATION_LAG) &&

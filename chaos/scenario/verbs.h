@@ -23,10 +23,9 @@
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL, "The Region that receives, or `all`")            \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
           "one: only what `from` sends to `to`; both: also the way back")                          \
-    PARAM(                                                                                         \
-        DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                         \
-        "The delay of a message, a call to the disk or store, an index, reads, replication or a "  \
-        "transaction's end")                                                                       \
+    PARAM(DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                       \
+          "The delay of a message, a response, a call to the disk or store, an index, reads, "     \
+          "replication or a transaction's end")                                                    \
     PARAM(JITTER, "jitter", TIME, jitter_ns, 0, SCENARIO_HOUR_NS, NULL, "0ms",                     \
           "How far a delay may vary; see `distribution`")                                          \
     PARAM(DISTRIBUTION, "distribution", CHOICE, distribution, 0, 0, scenario_distributions,        \
@@ -46,7 +45,7 @@
     PARAM(                                                                                         \
         HOW, "how", CHOICE, how, 0, 0, scenario_hows, "cut",                                       \
         "cut: reset and refuse; blackhole: accept and stay silent; refuse: new connections only; " \
-        "reset: open ones once")                                                                   \
+        "reset: open ones once; stall: send a response's headers, and never its body")             \
     PARAM(SIGNAL, "signal", CHOICE, signal, 0, 0, scenario_signals, "KILL",                        \
           "KILL, TERM, ABRT, INT, QUIT, SEGV")                                                     \
     PARAM(LOSE_UNSYNCED, "lose_unsynced", BOOL, lose_unsynced, 0, 0, NULL, "false",                \
@@ -84,7 +83,12 @@
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
           "0", "How many of the lost Region's last writes do not replicate")                       \
     PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false", "The fault outlasts `tidemark reset`")    \
-    PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL, "A zone of the Region: a, b or c")
+    PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL,                                  \
+          "A zone of the Region: a, b or c")                                                       \
+    PARAM(APPLIED, "applied", BOOL, applied, 0, 0, NULL, "false",                                  \
+          "Carry the request out, and then fail the whole call with a 5xx error")                  \
+    PARAM(FORM, "form", CHOICE, form, 0, 0, scenario_forms, "json",                                \
+          "json: DynamoDB's error; html: a 503 with a web page, as from a load balancer")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -128,10 +132,11 @@ enum scenario_verb_flag {
     VERB_KILLS = 1 << 1,
     VERB_PAUSES = 1 << 2,
     VERB_REFUSES_CLIENTS = 1 << 3, /* without a signal; a stop for the failover time */
-    VERB_DELAY_IN_MS = 1 << 4,     /* a Region times `delay`, in whole milliseconds */
+    VERB_DELAY_IN_MS = 1 << 4,     /* `delay` and `jitter` are timed in whole milliseconds */
     VERB_WHOLE_PERCENT = 1 << 5,   /* a Region takes `percent` as a whole number */
     VERB_STOPS_PART = 1 << 6,      /* of conflict/zone.h */
-    VERB_STOPS_WRITES = 1 << 7     /* with any parameters: an outage for home rules */
+    VERB_STOPS_WRITES = 1 << 7,    /* with any parameters: an outage for home rules */
+    VERB_OF_API = 1 << 8           /* it may hit only some operations, and `api heal` ends it */
 };
 
 /* What a back end can observe of a fault. It had an effect if all signs of its verb were seen. */
@@ -207,9 +212,9 @@ struct scenario_phrase {
          PARAM_BIT(TABLE), HEAL_ALL, SIGN_HIT,                                                     \
          "Holds replication into and out of a Region, or of one table there; clients are served",  \
          .phrase = {"replication was paused for ", "", SEVERITY_CUT_OFF})                          \
-    VERB(CLIENT_BLOCK, "client.block", HOLDS, CLIENTS, PARAM_BIT(REGION), PARAM_BIT(HOW),          \
-         HEAL_ALL, SIGN_HIT, "Keeps clients from a Region; replication goes on",                   \
-         .flags = VERB_REFUSES_CLIENTS,                                                            \
+    VERB(CLIENT_BLOCK, "client.block", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
+         PARAM_BIT(HOW) | PARAM_BIT(PERCENT), HEAL_ALL, SIGN_HIT,                                  \
+         "Keeps clients from a Region; replication goes on", .flags = VERB_REFUSES_CLIENTS,        \
          .phrase = {"clients were cut off from ", "", SEVERITY_CUT_OFF})                           \
     VERB(PROCESS_KILL, "process.kill", HOLDS, PROCESS, PARAM_BIT(REGION), KILL_HOW, PROCESS_START, \
          SIGN_STOPPED, "Ends a Region's process", .flags = VERB_KILLS,                             \
@@ -287,14 +292,16 @@ struct scenario_phrase {
     VERB(LEADER_TRANSFER, "leader.transfer", ONCE, LEADER, 0, PARAM_BIT(TABLE) | PARAM_BIT(TO),    \
          HEAL_ALL, SIGN_HIT | SIGN_CONFIRMED, "Hands leadership to another Region (strong mode)")  \
     VERB(API_ERROR, "api.error", HOLDS, CLIENTS, PARAM_BIT(REGION),                                \
-         PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR), HEAL_ALL, SIGN_HIT,        \
-         "Answers requests with an error instead of carrying them out",                            \
-         .flags = VERB_REFUSES_CLIENTS,                                                            \
+         PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR) | PARAM_BIT(APPLIED) |      \
+             PARAM_BIT(FORM),                                                                      \
+         HEAL_ALL, SIGN_HIT,                                                                       \
+         "Answers requests with an error; only with `applied` are they carried out",               \
+         .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \
          .phrase = {"", " began to answer with errors", SEVERITY_CUT_OFF})                         \
     VERB(API_THROTTLE, "api.throttle", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE) | THROTTLE_AIM, HEAL_ALL,   \
          SIGN_HIT, "Throttles requests: all, or those of a table, an index or a key",              \
-         .flags = VERB_REFUSES_CLIENTS,                                                            \
+         .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \
          .phrase = {"", " began to throttle requests", SEVERITY_CUT_OFF})                          \
     VERB(INDEX_DELAY, "index.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0,        \
          HEAL_ALL, SIGN_CONFIRMED, "Makes a Region's global secondary indexes lag by `delay`",     \
@@ -372,6 +379,15 @@ struct scenario_phrase {
          "Adds `delay` to the lag of a Region's writes to eventual tables; its links stay alive",  \
          .flags = VERB_DELAY_IN_MS,                                                                \
          .phrase = {"replication from ", " was delayed", SEVERITY_OTHER})                          \
+    VERB(API_DELAY, "api.delay", HOLDS, CLIENTS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
+         PARAM_BIT(JITTER) | PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE),        \
+         HEAL_ALL, SIGN_HIT, "Carries requests out, and sends their responses `delay` late",       \
+         .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
+         .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
+    VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_HIT,           \
+         "Closes and refuses connections to a Region; in a sandbox, its names do not resolve",     \
+         .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
+         .phrase = {"DNS failed for ", "", SEVERITY_CUT_OFF})                                      \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, SIGN_ENDED,                    \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, 0, "Ends all faults",                 \

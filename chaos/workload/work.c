@@ -186,7 +186,10 @@ static void send_page(struct workload_client *client, struct bytes start)
     uint64_t timeout_ms = workload_timeout_ms(workload);
     buf_reset(&workload->body);
     const char *operation = request_write(&workload->style, &client->op, start, &workload->body);
-    workload_ask(workload, workload->regions[client->region].net, client->region, operation,
+    const struct workload_region *region = &workload->regions[client->region];
+    bool needs_door = region->door != NULL &&
+                      workload->config.needs_door(workload->config.context, client->region);
+    workload_ask(workload, needs_door ? region->door : region->net, client->region, operation,
                  buf_view(&workload->body), spent_ms < timeout_ms ? timeout_ms - spent_ms : 1,
                  on_answer, client);
 }

@@ -86,6 +86,10 @@ static void make_region(struct workload *workload, uint8_t region_index)
     admin.waiting_max = 2 * WORKLOAD_LANES;
     region->net = client_new(workload->config.loop, &net);
     region->admin = client_new(workload->config.loop, &admin);
+    struct client_config door = net;
+    door.address = workload->config.door;
+    if (workload->config.needs_door != NULL)
+        region->door = client_new(workload->config.loop, &door);
 }
 
 static void make_timer(struct workload *workload, uv_timer_t *timer)
@@ -137,6 +141,8 @@ void workload_free(struct workload *workload)
     for (uint8_t region_index = 0; region_index < workload->data_count; region_index++) {
         client_free(workload->regions[region_index].net);
         client_free(workload->regions[region_index].admin);
+        if (workload->regions[region_index].door != NULL)
+            client_free(workload->regions[region_index].door);
         free(workload->regions[region_index].due);
         free(workload->scan_items[region_index].at);
     }

@@ -28,8 +28,8 @@ struct workload_config {
     struct loop *loop;
     const struct scenario *scenario; /* outlives the workload */
     const char *const *addresses;    /* "127.0.0.1:8001" of each data Region, by index */
-    const char *door;                /* of the front door, for exec workloads */
-    const char *control;             /* of the control API, likewise */
+    const char *door;                /* of the front door, for exec workloads and `needs_door` */
+    const char *control;             /* of the control API, for exec workloads */
     struct json_t *endpoints;        /* as in struct exec_cluster; outlives the workload */
     const char *service;             /* the URL of the switch; NULL: there is none */
     const char *cluster_key; /* under --auth: for the requests of the workload itself; else NULL */
@@ -38,6 +38,10 @@ struct workload_config {
     uint64_t output_max;     /* of that file; 0: SUPERVISOR_OUTPUT_MAX */
     struct history *history; /* what is over is appended */
     uint64_t seed;
+    /* Whether the Region has a fault that only the front door applies. The built-in clients then go
+     * through the door, and otherwise to the Region's own port. May be NULL. */
+    bool (*needs_door)(void *context, uint8_t region_index);
+    void *context;
 };
 
 struct workload *workload_new(const struct workload_config *config);

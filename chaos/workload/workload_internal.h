@@ -49,6 +49,7 @@ struct workload_due {
 
 struct workload_region {
     struct client *net;   /* for the load */
+    struct client *door;  /* replaces `net` while config.needs_door says so; or NULL */
     struct client *admin; /* for chores, never behind the load */
     char authorization[320];
     struct list idle;

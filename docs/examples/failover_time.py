@@ -18,7 +18,7 @@ SECOND = 10**9
 NEVER = inf
 STOPS = ("process.kill", "process.restart", "process.restart-loop", "process.pause", "process.hiccup", "leader.kill",
          "disk.wipe", "disk.torn_write", "store.cut", "client.block", "api.error", "api.throttle", "service.kill",
-         "kms.disable", "region.disable")
+         "kms.disable", "region.disable", "api.delay", "dns.fail")
 Bounds = tuple[float, float]  # in nanoseconds; an infinite upper bound alone means that there is none
 
 

@@ -8,6 +8,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/config/setting.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
@@ -19,7 +20,7 @@ enum { ECHO_MAX = 80 };
 
 bool api_fault_find_verb(const char *word, enum api_fault_verb *ret)
 {
-    static const char *const verbs[] = {"fail", "throttle", "heal"};
+    static const char *const verbs[] = {"fail", "throttle", "heal", "delay"};
     for (enum api_fault_verb verb = API_FAULT_FAIL; verb < array_len(verbs); verb++) {
         if (strcmp(word, verbs[verb]) == 0) {
             *ret = verb;
@@ -146,12 +147,42 @@ static bool check_reach(const struct api_fault *fault, const json_t *operations,
     return refuse(error, buf_text(&expected), operations);
 }
 
+/* Reads the members that choose the requests. Each may be NULL. */
+static bool read_scope(enum api_fault_verb verb, const json_t *operations, const json_t *table,
+                       const json_t *percent, struct buf *error, struct api_fault *fault)
+{
+    return (operations == NULL || read_operations(operations, error, fault)) &&
+           (table == NULL || read_table(table, error, fault)) &&
+           (percent == NULL || read_percent(verb, percent, error, fault));
+}
+
+static bool read_delay(json_t *body, struct buf *error, struct api_fault *ret)
+{
+    json_t *operations = NULL, *table = NULL, *percent = NULL;
+    json_int_t delay_ms = 0, jitter_ms = 0;
+    if (json_unpack(body, "{s:I, s?I, s?o, s?o, s?o !}", "delay_ms", &delay_ms, "jitter_ms",
+                    &jitter_ms, "operations", &operations, "table", &table, "percent",
+                    &percent) != 0)
+        return refuse(
+            error, "a whole delay_ms, and any of jitter_ms, operations, table and percent", body);
+    if (delay_ms < 1 || delay_ms > SETTING_MS_MAX || jitter_ms < 0 || jitter_ms > SETTING_MS_MAX)
+        return refuse(error, "a delay from 1 ms to 1 h, and a jitter of at most 1 h", body);
+    struct api_fault fault = {
+        .percent = 100, .delay_ms = (uint32_t)delay_ms, .jitter_ms = (uint32_t)jitter_ms};
+    if (!read_scope(API_FAULT_DELAY, operations, table, percent, error, &fault))
+        return false;
+    *ret = fault;
+    return true;
+}
+
 bool api_fault_read(enum api_fault_verb verb, json_t *body, struct buf *error,
                     struct api_fault *ret)
 {
     static const enum api_error usual[] = {[API_FAULT_FAIL] = API_INTERNAL,
                                            [API_FAULT_THROTTLE] = API_THROTTLED,
                                            [API_FAULT_HEAL] = API_OK};
+    if (verb == API_FAULT_DELAY)
+        return read_delay(body, error, ret);
     struct api_fault fault = {.error = usual[verb], .percent = 100};
     json_t *name = NULL, *operations = NULL, *table = NULL, *percent = NULL;
     json_t *aim; /* read_aim reads these members */
@@ -164,9 +195,7 @@ bool api_fault_read(enum api_fault_verb verb, json_t *body, struct buf *error,
                       body);
     if (!read_aim(verb, body, error, &fault) ||
         (name != NULL && !read_error(verb, name, error, &fault)) ||
-        (operations != NULL && !read_operations(operations, error, &fault)) ||
-        (table != NULL && !read_table(table, error, &fault)) ||
-        (percent != NULL && !read_percent(verb, percent, error, &fault)))
+        !read_scope(verb, operations, table, percent, error, &fault))
         return false;
     if (verb == API_FAULT_THROTTLE && operations != NULL && throttle_aim_is_set(&fault.aim) &&
         !check_reach(&fault, operations, error))
@@ -215,6 +244,9 @@ static json_t *describe(const struct api_fault *fault, json_t *object)
 {
     if (throttle_aim_is_set(&fault->aim))
         throttle_aim_write(&fault->aim, object);
+    else if (fault->delay_ms > 0)
+        json_object_update_new(object, json_pack("{s:i, s:i}", "delay_ms", (int)fault->delay_ms,
+                                                 "jitter_ms", (int)fault->jitter_ms));
     else
         json_object_set_new(object, "error", json_string(api_error_name(fault->error)));
     if (fault->table[0] != 0)
@@ -241,6 +273,8 @@ char *api_fault_rules(const struct api_fault_list *list)
 {
     json_t *rules = json_array(), *body cleanup(json_release) = json_pack("{s:o}", "faults", rules);
     for (uint32_t i = 0; i < list->count; i++) {
+        if (list->at[i].delay_ms > 0)
+            continue;
         const char *kind = throttle_aim_is_set(&list->at[i].aim) ? "throttle" : "error";
         json_t *rule = json_pack("{s:o, s:s, s:f}", "id", json_sprintf("%u", i), "kind", kind,
                                  "share", list->at[i].percent / 100);

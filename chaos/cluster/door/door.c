@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A call meets the rules of client.block twice: door_call_admit decides about its request, and
- * give about its answer. Every call ends in call_answer or in call_withhold, which write its row of
- * the journal. */
+/* A call meets the rules of client.block and door_degrade.h twice: door_call_admit decides about
+ * its request, and give about its answer. Every call ends in call_answer, call_fail or
+ * call_withhold, which write its row of the journal. */
 
 #include "chaos/cluster/door/door.h"
 
@@ -39,6 +39,9 @@ static void call_end(struct door_call *call)
 {
     if (call->attempt != NULL)
         door_try_end(call->attempt);
+    if (call->degraded != NULL)
+        door_degrade_end(call);
+    call->door->call_count--;
     call_set_held(call, false);
     forget_half_closed(call);
     if (call->awaits_arrival) {
@@ -98,10 +101,23 @@ static void call_answer(struct door_call *call, const struct http_answer *answer
     call_end(call);
 }
 
+/* Sends a fault's error in place of the Region's response, which the client thus never gets. */
+static void call_fail(struct door_call *call, const struct http_answer *answer)
+{
+    if (answer->status != 0 || exchange_abandoned(call->exchange))
+        call_give_up(call);
+    call->record.row.status = (uint16_t)api_error_status(door_degrade_error(call));
+    door_call_record(call, answer);
+    door_degrade_send_error(call);
+    call_end(call);
+}
+
 /* ---- Passing on ---- */
 
-/* What the rules do to the call now. Holding it would take `bytes` more memory. */
-static enum faults_verdict meet_rules(struct door_call *call, size_t bytes)
+/* What the rules do now to `answer`, or with NULL to the request. Holding it would take `bytes`
+ * more memory. */
+static enum faults_verdict meet_rules(struct door_call *call, const struct http_answer *answer,
+                                      size_t bytes)
 {
     struct door *door = call->door;
     call_set_held(call, false);
@@ -109,12 +125,15 @@ static enum faults_verdict meet_rules(struct door_call *call, size_t bytes)
                                                 exchange_connection(call->exchange), false);
     if (verdict == FAULTS_PASS && call->record.hit && call->region->state == REGION_PAUSED)
         verdict = FAULTS_HOLD; /* a cache stands still with its Region */
+    if (verdict == FAULTS_PASS && call->degraded != NULL)
+        verdict = answer != NULL ? door_degrade_response(call, answer) : door_degrade_request(call);
     if (verdict != FAULTS_HOLD)
         return verdict;
     if (door->held_count == HELD_MAX || door->held_bytes + bytes > HELD_BYTES_MAX ||
         exchange_abandoned(call->exchange))
         return FAULTS_DROP;
     call_set_held(call, true);
+    door_share_check(call);
     return FAULTS_HOLD;
 }
 
@@ -136,12 +155,14 @@ static void keep_answer(struct door_call *call, const struct http_answer *answer
 static void give(struct door_call *call, const struct http_answer *answer)
 {
     size_t bytes = call->answer == NULL ? answer->body.len : 0;
-    enum faults_verdict verdict = meet_rules(call, bytes);
+    enum faults_verdict verdict = meet_rules(call, answer, bytes);
     call->awaits_turn = verdict == FAULTS_PASS && !exchange_gone(call->exchange) &&
                         exchange_await_turn(call->exchange);
     if (call->awaits_turn)
         verdict = call->door->held_bytes + bytes > HELD_BYTES_MAX ? FAULTS_DROP : FAULTS_HOLD;
-    if (verdict == FAULTS_PASS)
+    if (verdict == FAULTS_PASS && call->degraded != NULL && door_degrade_error(call) != API_OK)
+        call_fail(call, answer);
+    else if (verdict == FAULTS_PASS)
         call_answer(call, answer);
     else if (verdict == FAULTS_DROP)
         call_withhold(call, answer);
@@ -177,21 +198,24 @@ static void on_answer(void *context, const struct http_answer *answer)
 
 void door_call_admit(struct door_call *call)
 {
-    enum faults_verdict verdict = meet_rules(call, 0);
+    enum faults_verdict verdict = meet_rules(call, NULL, 0);
     if (verdict == FAULTS_PASS && call->record.hit) {
         call_answer(call, &(struct http_answer){.status = 200, .sent = true});
+    } else if (verdict == FAULTS_PASS && call->degraded != NULL &&
+               door_degrade_skips_region(call)) {
+        give(call, &(struct http_answer){.sent = false});
     } else if (verdict == FAULTS_PASS && call->region->process != NULL) {
         door_forward(call, on_answer);
         door_share_check(call);
-    } else if (verdict == FAULTS_HOLD) {
-        door_share_check(call);
-    } else {
+    } else if (verdict != FAULTS_HOLD) {
         door_call_drop(call);
     }
 }
 
 static void call_begin(struct door_call *call)
 {
+    if (call->door->degrade[call->region->index].count > 0)
+        door_degrade_draw(call);
     if (call->door->faults.active && call->record.to_count && !call->record.hit)
         door_try_begin(call);
     else
@@ -241,6 +265,7 @@ static void on_request(void *context, struct exchange *exchange)
         .door = door, .exchange = exchange, .region = region, .assumed = assumed};
     list_init(&call->half_closed);
     list_append(&door->calls, &call->link);
+    door->call_count++;
     exchange_set_user(exchange, call);
     door_record_begin(&door->recorder, exchange, region->id, region->index, &call->record);
     if (guest != NULL)
@@ -315,57 +340,19 @@ static void on_unsent(void *context, uint64_t connection, uint64_t start_ns)
     journal_write_reset(door->recorder.writer, (uint32_t)connection, start_ns);
 }
 
-/* ---- client.block ---- */
-
-void door_block(struct door *door, const struct region_process *region, struct bytes rules)
-{
-    struct buf error cleanup(buf_deinit) = {0};
-    if (faults_set(&door->blocks[region->index], rules, server_stats(door->server).accepted,
-                   &error))
-        door_release(door, region);
-    door_endpoints_update(door, region);
-}
-
-void door_release(struct door *door, const struct region_process *region)
-{
-    list_each_of(struct door_call, call, &door->calls) {
-        if (!call->held || call->region != region)
-            continue;
-        if (call->answer != NULL)
-            door_call_give(call);
-        else
-            door_call_admit(call);
-    }
-}
-
-bool door_is_blocked(const struct door *door, const struct region_process *region)
-{
-    const struct faults *blocks = &door->blocks[region->index];
-    for (uint32_t i = 0; i < blocks->count; i++)
-        if (blocks->rules[i].kind == FAULTS_CLIENTS)
-            return true;
-    return false;
-}
-
-uint64_t door_block_hits(const struct door *door, const struct region_process *region,
-                         const char *id)
-{
-    const struct faults *blocks = &door->blocks[region->index];
-    for (uint32_t i = 0; i < blocks->count; i++)
-        if (strcmp(blocks->rules[i].id, id) == 0)
-            return blocks->rules[i].hits;
-    return 0;
-}
-
 /* ---- A reset ---- */
 
 void door_suspend(struct door *door)
 {
     list_each_of(struct door_call, call, &door->calls) {
         door_forward_cancel(call);
-        door_route_answer(&door->route, call->exchange, API_UNAVAILABLE, RESET_MESSAGE);
+        if (call->degraded != NULL && door_degrade_has_stalled(call))
+            exchange_abort(call->exchange);
+        else
+            door_route_answer(&door->route, call->exchange, API_UNAVAILABLE, RESET_MESSAGE);
         call_end(call);
     }
+    door_degrade_clear(door);
     door_faults_reset(door);
     if (door->recorder.writer != NULL)
         journal_writer_restart(door->recorder.writer);
@@ -473,6 +460,7 @@ void door_close(struct door *door)
 {
     list_each_of(struct door_call, call, &door->calls)
         door_call_drop(call);
+    door_degrade_clear(door);
     door_faults_deinit(door);
     loop_expect_input(door->route.cluster->loop, NULL);
     server_close(door->server);

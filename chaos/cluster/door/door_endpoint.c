@@ -40,6 +40,8 @@ static enum endpoint_state state_of_rule(const struct fault_rule *rule)
 {
     if (rule->kind != FAULTS_CLIENTS || rule->how == FAULTS_RESET)
         return ENDPOINT_OPEN;
+    if (rule->how == FAULTS_DNS)
+        return ENDPOINT_UNNAMED;
     return rule->how == FAULTS_BLACKHOLE ? ENDPOINT_DROPS : ENDPOINT_REFUSES;
 }
 
@@ -133,6 +135,8 @@ static void on_notice(struct region_process *region, enum region_notice notice)
                                          region->state != REGION_PAUSED;
     note_status(region, take_socket(endpoints->door, region));
     door_endpoints_update(endpoints->door, region);
+    if (notice == NOTICE_STATE && region->state == REGION_DEAD)
+        door_degrade_drop_responses(endpoints->door, region);
 }
 
 bool door_endpoints_open(struct door *door, struct buf *error)

@@ -47,11 +47,12 @@ static struct http_header *header_room(struct door *door, uint32_t count)
     return door->headers;
 }
 
-/* While one call alone is under way, the loop would sleep twice for it. */
+/* While one call alone is under way, the loop would sleep twice for it. Held calls do not count, so
+ * that they do not slow the others. */
 static void expect_input(struct door *door, struct loop_spin *spin)
 {
     loop_expect_input(door->route.cluster->loop,
-                      door->calls.next == door->calls.prev ? spin : NULL);
+                      door->call_count - door->held_count <= 1 ? spin : NULL);
 }
 
 void door_forward(struct door_call *call,
@@ -127,11 +128,11 @@ void door_forward_cancel(struct door_call *call)
         client_cancel(steal(&call->pooled));
 }
 
-void door_forward_answer(struct door_call *call, const struct http_answer *answer,
-                         struct bytes body)
+/* Puts the headers for the client into door->headers, and returns their number. */
+static uint32_t choose_headers(struct door_call *call, const struct http_answer *answer,
+                               char assumed[ASSUMED_LEN_MAX])
 {
-    struct door *door = call->door;
-    struct http_header *headers = header_room(door, answer->header_count + 1);
+    struct http_header *headers = header_room(call->door, answer->header_count + 1);
     uint32_t count = 0;
     for (uint32_t i = 0; i < answer->header_count; i++) {
         struct bytes name = answer->headers[i].name;
@@ -141,12 +142,28 @@ void door_forward_answer(struct door_call *call, const struct http_answer *answe
         if (!stays_behind(name) || bytes_is(name, "content-encoding"))
             headers[count++] = answer->headers[i];
     }
-    char assumed[ASSUMED_LEN_MAX];
     if (call->assumed) {
-        snprintf(assumed, sizeof(assumed), "%s (assumed)", call->region->name);
+        snprintf(assumed, ASSUMED_LEN_MAX, "%s (assumed)", call->region->name);
         headers[count++] =
             (struct http_header){bytes_literal("x-tidemark-region"), bytes_text(assumed)};
     }
-    expect_input(door, &door->request_spin);
-    exchange_respond(call->exchange, answer->status, headers, count, body);
+    return count;
+}
+
+void door_forward_answer(struct door_call *call, const struct http_answer *answer,
+                         struct bytes body)
+{
+    char assumed[ASSUMED_LEN_MAX];
+    uint32_t count = choose_headers(call, answer, assumed);
+    expect_input(call->door, &call->door->request_spin);
+    exchange_respond(call->exchange, answer->status, call->door->headers, count, body);
+}
+
+void door_forward_head(struct door_call *call, const struct http_answer *answer)
+{
+    char assumed[ASSUMED_LEN_MAX];
+    uint32_t count = choose_headers(call, answer, assumed);
+    size_t body_len = answer->body.len - door_record_tail(answer).len;
+    if (body_len > 0) /* else the head would be the whole response */
+        exchange_send_head(call->exchange, answer->status, call->door->headers, count, body_len);
 }

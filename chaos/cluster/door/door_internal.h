@@ -11,6 +11,7 @@
  * A try can wait in each stage. It can end in each too, because its client may leave. */
 
 #include "chaos/base/os/backlog.h"
+#include "chaos/cluster/door/door_degrade.h"
 #include "chaos/cluster/door/door_faults.h"
 #include "chaos/cluster/door/door_guest.h"
 #include "chaos/cluster/door/door_observer.h"
@@ -67,6 +68,11 @@ struct door_faults {
     uint32_t late_count;                     /* in any stage */
 };
 
+struct degrade_rules {
+    struct degrade_rule *at;
+    uint32_t count;
+};
+
 struct door {
     struct door_route route;
     struct door_recorder recorder;
@@ -75,7 +81,7 @@ struct door {
     struct backlog backlog;  /* requests that came during a reset */
     struct faults *blocks;   /* by the index of the Region */
     struct list half_closed; /* calls whose clients have closed their sending side, oldest first */
-    uint32_t held_count, awaiting_count, half_closed_count;
+    uint32_t call_count, held_count, awaiting_count, half_closed_count;
     uint64_t held_bytes;          /* of answers */
     char word[DOOR_WORD_LEN + 2]; /* with its digits; no NUL */
     struct http_header *headers;  /* scratch of one call */
@@ -83,6 +89,7 @@ struct door {
     struct loop_spin request_spin, answer_spin;
     struct loop_task shares; /* drops the stalled requests that exceed their share */
     struct door_faults faults;
+    struct degrade_rules degrade[CLUSTER_MAX];
     struct door_regions *regions;
     door_observer *observer;
     bool observes_data;
@@ -94,7 +101,7 @@ struct door_call {
     struct exchange *exchange;
     struct region_process *region;
     bool assumed;        /* the request named no Region */
-    bool held;           /* by client.block, or as a paused hit: its answer, or else its request */
+    bool held;           /* by a fault, or as a paused hit: its answer, or else its request */
     bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
     bool awaits_turn;    /* its answer is behind another on a pipelined connection */
     bool disconnected;   /* by the door; the call goes on without its client */
@@ -103,6 +110,7 @@ struct door_call {
     struct client_request *pooled;
     struct list half_closed; /* in the door's list, or empty */
     struct held_answer *answer;
+    struct degraded_call *degraded; /* NULL: no rule of door_degrade.h has hit it */
     struct door_record record;
     struct door_try *attempt; /* NULL unless faults.active when it came */
     enum op_strike strike;    /* to ask the Region for */
@@ -136,6 +144,25 @@ void door_forward_cancel(struct door_call *call);
 /* Answers the exchange. */
 void door_forward_answer(struct door_call *call, const struct http_answer *answer,
                          struct bytes body);
+/* Sends only the head of the response. The exchange can then only be aborted. */
+void door_forward_head(struct door_call *call, const struct http_answer *answer);
+
+/* ---- door_degrade.c ---- */
+
+/* Drops the delayed and stalled responses of a Region that has died. */
+void door_degrade_drop_responses(struct door *door, const struct region_process *region);
+/* Sets call->degraded if a rule hits the call. The functions below are only for such a call. */
+void door_degrade_draw(struct door_call *call);
+enum faults_verdict door_degrade_request(const struct door_call *call);
+/* Whether it gets its error without being carried out. */
+bool door_degrade_skips_region(const struct door_call *call);
+/* May start the delay, which ends in door_call_give, or send the head of a stalled response. */
+enum faults_verdict door_degrade_response(struct door_call *call, const struct http_answer *answer);
+bool door_degrade_has_stalled(const struct door_call *call);
+/* The error that replaces its response, or API_OK. */
+enum api_error door_degrade_error(const struct door_call *call);
+void door_degrade_send_error(struct door_call *call);
+void door_degrade_end(struct door_call *call);
 
 /* ---- door_endpoint.c ---- */
 

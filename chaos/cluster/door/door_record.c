@@ -264,7 +264,8 @@ struct bytes door_record_end(struct door_recorder *recorder, struct door_record 
                                   .outcome = outcome_without_tail(record, answer)};
         tail = BYTES_NONE;
     }
-    record->row.status = (uint16_t)answer->status;
+    if (record->row.status == 0) /* else a fault has replaced the response */
+        record->row.status = (uint16_t)answer->status;
     end_row(&record->row, request, &head);
     count_row(recorder, record, request, body, tail);
     if (record->kept) /* the body of a hit is no request */

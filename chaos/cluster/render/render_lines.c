@@ -176,8 +176,14 @@ void render_api_faults(json_t *region, struct buf *to)
         const char *answer = json_object_get(fault, "error") != NULL    ? text(fault, "error")
                              : json_object_get(fault, "reason") != NULL ? text(fault, "reason")
                                                                         : "throttling";
-        buf_printf(to, "%s: %s for %g%% of", text(region, "name"), answer,
-                   json_get_number(fault, "percent"));
+        buf_printf(to, "%s: ", text(region, "name"));
+        if (json_object_get(fault, "delay_ms") != NULL)
+            buf_printf(to, "a delay of %lld ms", json_get_integer(fault, "delay_ms"));
+        else
+            buf_append_text(to, answer);
+        if (json_get_integer(fault, "jitter_ms") > 0)
+            buf_printf(to, " with %lld ms of jitter", json_get_integer(fault, "jitter_ms"));
+        buf_printf(to, " for %g%% of", json_get_number(fault, "percent"));
         const char *before = " ";
         json_each(operation, json_object_get(fault, "operations")) {
             buf_printf(to, "%s%s", before,

@@ -195,18 +195,23 @@ function wipeButton(name) {
 function apiButtons(name) {
   const percent = make("input", { type: "number", min: 0.001, max: 100, step: "any", required: "", value: 100,
     "aria-label": `Percent of requests to ${name}` });
-  const [fail, throttle, heal] = ["Fail", "Throttle", "Heal"].map((word) => {
+  const ms = make("input", { type: "number", min: 1, max: 3600000, required: "", value: 2000,
+    "aria-label": `Milliseconds of delay in ${name}` });
+  const [fail, throttle, delay, heal] = ["Fail", "Throttle", "Delay", "Heal"].map((word) => {
     const verb = word.toLowerCase();
     const button = make("button", { type: "button", "aria-label": `${word} the API of ${name}` }, word);
     button.addEventListener("click", () => {
       if (verb !== "heal" && !percent.reportValidity()) return;
-      const body = verb === "heal" ? {} : { percent: percent.valueAsNumber };
+      if (verb === "delay" && !ms.reportValidity()) return;
+      const time = verb === "delay" ? { delay_ms: ms.valueAsNumber } : {};
+      const body = verb === "heal" ? {} : { percent: percent.valueAsNumber, ...time };
       act(button, `To ${verb} the API of ${name}`, [[regionPath(name, `api-${verb}`), body]]);
     });
     return button;
   });
   return make("div", { class: "buttons api" },
-    fail, throttle, make("label", { class: "soft" }, percent, "% of requests"), heal);
+    fail, throttle, make("label", { class: "soft" }, percent, "% of requests"),
+    delay, make("label", { class: "soft" }, ms, "ms"), heal);
 }
 
 /** Puts a Region's state and fault buttons beside its chart. @param {any} card @param {any} region */

@@ -59,10 +59,11 @@ function leadsOf(groups, name) {
 
 /**
  * @type {(fault: {error?: string, reason?: string, percent: number, operations?: string[], table?: string,
- *   index?: string, key?: string}) => string}
+ *   index?: string, key?: string, delay_ms?: number}) => string}
  */
-const apiFaultText = ({ error, reason, percent, operations, table, index, key }) =>
-  `${error ?? reason ?? "throttling"} for ${percent}% of ${operations ? `${operations.join(", ")} ` : ""}requests` +
+const apiFaultText = ({ error, reason, percent, operations, table, index, key, delay_ms: delayMs }) =>
+  (delayMs ? `A delay of ${delayMs} ms` : error ?? reason ?? "throttling") +
+  ` for ${percent}% of ${operations ? `${operations.join(", ")} ` : ""}requests` +
   (table ? ` to table ${table}` : "") + (index ? `, index "${index}"` : "") + (key ? `, key "${key}"` : "");
 
 function regionOf(status, region, before) {
@@ -78,7 +79,9 @@ function regionOf(status, region, before) {
   view.condition = region.isolated && region.state !== "dead" ? `${region.state}, isolated` : region.state;
   if (region.state === "running" && !heard) view.condition = "running, silent";
   view.errors = (region.api_faults ?? []).map(apiFaultText).join("; ");
-  if (view.condition === "running" && view.errors) view.condition = "running, API errors";
+  if (view.condition === "running" && view.errors) {
+    view.condition = region.api_faults.every((fault) => fault.delay_ms) ? "running, slow API" : "running, API errors";
+  }
   const stopped = region.zones_stopped ?? [];
   view.zones = ["a", "b", "c"].map((zone) => `${zone} ${stopped.includes(zone) ? "stopped" : heard ? "up" : "?"}`);
   if (view.condition === "running" && stopped.length > 0) view.condition = "running, zone stopped";

@@ -8,7 +8,8 @@
 bool play_client_blocked(struct play *play, uint8_t region_index, enum scenario_how *ret)
 {
     for (struct play_fault *fault = NULL; play_next_fault(play, &fault);) {
-        if (fault->active.spec->verb != VERB_CLIENT_BLOCK ||
+        enum scenario_verb verb = fault->active.spec->verb;
+        if ((verb != VERB_CLIENT_BLOCK && verb != VERB_DNS_FAIL) ||
             !active_fault_on_region(&fault->active, region_index) ||
             fault->active.spec->how == SCENARIO_RESET)
             continue;

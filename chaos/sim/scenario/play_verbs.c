@@ -301,6 +301,7 @@ struct play_verb {
 #define REFUSE(reason) .refusal = reason
 #define NO_FILES REFUSE("a simulated disk holds rows, and no files or blocks to damage")
 #define NO_STORE REFUSE("a simulated Region has no PostgreSQL server")
+#define NO_DOOR REFUSE("a simulated cluster has no front door")
 #define NO_SERVICE REFUSE("a simulated cluster runs no service")
 
 #define PLAY_VERB_MAP(VERB)                                                                        \
@@ -323,6 +324,7 @@ struct play_verb {
     VERB(API_ERROR, INTERCEPT)                                                                     \
     VERB(API_THROTTLE, INTERCEPT)                                                                  \
     VERB(CLIENT_BLOCK, ACT(block_clients))                                                         \
+    VERB(DNS_FAIL, ACT(block_clients))                                                             \
     VERB(PROCESS_KILL, ACT(kill_nodes))                                                            \
     VERB(PROCESS_RESTART, ACT(kill_nodes))                                                         \
     VERB(PROCESS_RESTART_LOOP, ACT(kill_nodes))                                                    \
@@ -364,7 +366,8 @@ struct play_verb {
     VERB(REGION_DISABLE, REFUSE("the simulator cannot disable a Region"))                          \
     VERB(KMS_DISABLE, REFUSE("a simulated cluster has no KMS"))                                    \
     VERB(KINESIS_DUPLICATE, REFUSE("a simulated cluster has no Kinesis"))                          \
-    VERB(REQUEST, REFUSE("a simulated cluster has no front door"))
+    VERB(API_DELAY, NO_DOOR)                                                                       \
+    VERB(REQUEST, NO_DOOR)
 
 #define ROW_NAME(name, how) ROW_##name,
 enum { PLAY_VERB_MAP(ROW_NAME) ROW_COUNT };
@@ -380,6 +383,10 @@ const char *play_verb_refusal(const struct scenario_fault *fault)
         return "a simulated disk is slow to sync only";
     if (fault->verb == VERB_DISK_SLOW && fault->share < 1)
         return "a simulated disk is slow at every sync";
+    if (fault->verb == VERB_CLIENT_BLOCK && scenario_fault_degrades(fault))
+        return "`percent` and `how: stall` need the front door, which a simulated cluster lacks";
+    if (fault->verb == VERB_API_ERROR && scenario_fault_degrades(fault))
+        return "`applied` and `form: html` need the front door, which a simulated cluster lacks";
     return verbs[fault->verb].refusal;
 }
 

@@ -81,10 +81,11 @@ struct quality quality_of(const struct journal_row *row, const struct tail *tail
 {
     struct quality quality = {QUALITY_GOOD, HISTORY_REASON_NONE};
     bool left_first = row->left_ns != 0 && row->left_ns <= row->end_ns;
+    bool replaced = row->outcome == JOURNAL_UNTOLD && row->status >= 500; /* by a fault's error */
     if (row->outcome == JOURNAL_DONE)
         quality.reason =
             tail->head.error == API_OK ? HISTORY_REASON_NONE : HISTORY_REASON_CONDITION;
-    else if (row->outcome == JOURNAL_UNTOLD || row->status == 0 || left_first)
+    else if (!replaced && (row->outcome == JOURNAL_UNTOLD || row->status == 0 || left_first))
         quality = of_silence(row, context.cut_off);
     else if (row->outcome == JOURNAL_UNKNOWN || row->status >= 500)
         quality = bad(HISTORY_REASON_SERVER);

@@ -47,6 +47,7 @@ struct evidence_fault {
     uint64_t setting;     /* changes with its values; of link.delay, its milliseconds */
     bool amended;         /* the setting has changed since the fault began */
     bool effective;       /* it was seen to take effect */
+    bool missed;          /* a command began it, and the front door knows that it hit no request */
     bool refused;         /* it could not be begun; evidence says why */
 };
 

@@ -136,7 +136,7 @@ static const char *copy_scope(const struct active_fault *fault, struct arena *ar
 {
     const struct scenario_fault *spec = fault->spec;
     struct buf scope cleanup(buf_deinit) = {0};
-    if (spec->verb == VERB_API_THROTTLE || spec->verb == VERB_API_ERROR) {
+    if (scenario_verb_has(spec->verb, VERB_OF_API)) {
         const struct throttle_aim aim = throttle_aim_make(spec->reason, spec->index, spec->key);
         evidence_print_api_scope(spec->table == NULL ? "" : spec->table, &aim,
                                  scenario_fault_operations(spec), &scope);

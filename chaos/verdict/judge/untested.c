@@ -102,8 +102,10 @@ bool untested_all_missed(const struct outcome *outcome)
     faults_each(fault, evidence) {
         if (!measure_stops_region(fault) && fault->verb != VERB_KMS_DISABLE)
             continue;
-        missed = (fault->verb == VERB_API_ERROR || fault->verb == VERB_API_THROTTLE) &&
-                 (evidence->unscripted || evidence_fault_is_commanded(fault) || !fault->effective);
+        bool unproven =
+            evidence->unscripted || evidence_fault_is_commanded(fault) || !fault->effective;
+        missed = fault->missed ||
+                 (unproven && (fault->verb == VERB_API_ERROR || fault->verb == VERB_API_THROTTLE));
         if (!missed)
             return false;
     }

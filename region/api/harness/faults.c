@@ -16,7 +16,7 @@ enum { DELAY_MS_MAX = 3600000 };
 
 static const char *const kind_names[] = {"loss",    "duplicate", "corrupt", "reorder",
                                          "clients", "error",     "throttle"};
-static const char *const how_names[] = {"cut", "blackhole", "refuse", "reset"};
+static const char *const how_names[] = {"cut", "blackhole", "refuse", "reset", "dns"};
 
 void faults_init(struct faults *faults, uint64_t seed)
 {
@@ -138,7 +138,7 @@ static const char *read_body(const json_t *json, struct fault_rule *rule)
         return read_message(json, rule);
     case FAULTS_CLIENTS:
         if (!read_choice(json, "how", how_names, sizeof(how_names) / sizeof(*how_names), &how))
-            return "how is to be cut, blackhole, refuse or reset";
+            return "how is to be cut, blackhole, refuse, reset or dns";
         rule->how = (enum faults_how)how;
         return read_direct(json, &rule->direct) ? NULL : "direct is to be true or false";
     case FAULTS_ERROR:

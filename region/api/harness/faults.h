@@ -37,7 +37,8 @@ enum faults_how {
     FAULTS_CUT,       /* every request's connection is closed instead of an answer */
     FAULTS_BLACKHOLE, /* requests and answers wait until it is over */
     FAULTS_REFUSE,    /* as cut, of connections made since it began */
-    FAULTS_RESET      /* as cut, of connections made before it began */
+    FAULTS_RESET,     /* as cut, of connections made before it began */
+    FAULTS_DNS        /* as cut; the front door also fails lookups of the Region's names */
 };
 
 struct fault_rule {
@@ -78,6 +79,9 @@ bool faults_set(struct faults *faults, struct bytes body, uint64_t newest_connec
 bool faults_set_standing(struct faults *faults, struct bytes body, struct buf *error);
 /* {"faults": [{"id", "kind", "hits", of corrupt: "closed"}], "ended": [...]} */
 void faults_write(const struct faults *faults, struct buf *to);
+
+/* Whether a rule on clients applies to this connection. `since` is as in struct fault_rule. */
+bool faults_how_covers(enum faults_how how, uint64_t since, uint64_t connection);
 
 enum faults_verdict { FAULTS_PASS, FAULTS_DROP, FAULTS_HOLD };
 /* A request has come on this connection, or its answer is ready. */

@@ -34,13 +34,15 @@ static bool strikes(struct faults *faults, struct fault_rule *rule, bool counts)
     return struck;
 }
 
+bool faults_how_covers(enum faults_how how, uint64_t since, uint64_t connection)
+{
+    return how == FAULTS_REFUSE ? connection > since : how != FAULTS_RESET || connection <= since;
+}
+
 /* What a rule on clients does to one of them. */
 static enum faults_verdict meet(struct fault_rule *rule, uint64_t connection)
 {
-    bool concerned = rule->how == FAULTS_REFUSE  ? connection > rule->since
-                     : rule->how == FAULTS_RESET ? connection <= rule->since
-                                                 : true;
-    if (!concerned)
+    if (!faults_how_covers(rule->how, rule->since, connection))
         return FAULTS_PASS;
     rule->hits++;
     return rule->how == FAULTS_BLACKHOLE ? FAULTS_HOLD : FAULTS_DROP;

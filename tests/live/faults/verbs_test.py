@@ -112,6 +112,9 @@ class Faults(ClusterTest):
             "link.flap": ({**LINK, "period": "200ms"}, lambda: self.link()["state"] == "up"),
             "partition": ({"shape": "one", **here}, lambda: self.link()["state"] == "cut"),
             "client.block": (here, lambda: self.fails(self.write) == "no answer"),
+            "dns.fail": (here, lambda: self.fails(self.write) == "no answer"),
+            "api.delay": ({**here, "delay": "1h"}, lambda: self.fails(
+                lambda: self.client(through_door=True, timeout=0.1).call("ListTables")) == "no answer"),
             "api.error": (here, lambda: self.fails(self.write) == "InternalServerError"),
             "region.disable": (here, lambda: self.fails(self.write) == "UnrecognizedClientException"),
             "api.throttle": ({**here, "operations": ["PutItem"]}, lambda: "Throughput" in self.fails(self.write)),

@@ -322,6 +322,16 @@ class Console(ClusterTest):
         self.see("#log", f"tidemark api heal {USA}")
         self.assert_quiet()
 
+    def test_delays_by_keyboard(self):
+        self.tab_to(f"Delay the API of {USA}")
+        self.browser.press(ENTER)
+        self.see(self.card(USA), "A delay of 2000 ms for 100% of requests")
+        self.see("#log", f"tidemark api delay {USA} 2000ms")
+        self.tab_to(f"Heal the API of {USA}")
+        self.browser.press(ENTER)
+        wait_until("the delay has ended", lambda: "api_faults" not in self.region(USA))
+        self.assert_quiet()
+
     def test_shows_and_heals_a_read_delay(self):
         self.cluster.command("read", "delay", USA, "500ms", "--percent", "33")
         self.see(self.card(USA), "33% of eventually consistent reads are 500 ms late.")
@@ -374,7 +384,7 @@ class Console(ClusterTest):
         del order[order.index("What the report says") + 1:order.index("Faults")]  # keys that other tests have lost
         wanted = ["Skip to the regions", "Look up an item", "Heal everything", "Time shown"]
         controls = ("Kill", "Pause", "Isolate", "Wipe", "Fail the API of", "Throttle the API of",
-                    "Percent of requests to", "Heal the API of")
+                    "Percent of requests to", "Delay the API of", "Milliseconds of delay in", "Heal the API of")
         wanted += [f"{control} {region}" for region in REGIONS for control in controls]
         wanted += ["Refresh", "What the report says", "Faults", "Report: missing writes and failover times",
                    "What happened"]

@@ -104,6 +104,7 @@ class Answers(unittest.TestCase):
 
     def break_requests(self):
         self.act(USA, "api-fail", {"error": "InternalServerError", "operations": ["Scan"], "percent": 50})
+        self.act(USA, "api-delay", {"delay_ms": 2, "jitter_ms": 1, "operations": ["Scan"]})
         self.act(USA, "api-throttle", {"table": "orders", "key": "hot"})
         self.act(USA, "api-throttle", {"index": "by-day", "reason": "IndexReadProvisionedThroughputExceeded"})
         with self.assertRaises(ApiError):

@@ -89,6 +89,7 @@ static const struct line_field fault_fields[] = {
     {LINE_OF(evidence_fault, to_ns), .type = LINE_MOMENT},
     {LINE_OF(evidence_fault, evidence), .type = LINE_TEXT},
     {LINE_OF(evidence_fault, effective), .type = LINE_BOOL},
+    {LINE_OF(evidence_fault, missed), .type = LINE_BOOL},
     {LINE_OF(evidence_fault, refused), .type = LINE_BOOL},
     {0},
 };

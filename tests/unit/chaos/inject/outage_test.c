@@ -31,8 +31,10 @@ static void expect_class(const char *id, const char *class)
 static void only_faults_that_stop_writes_are_outages(void **state)
 {
     (void)state;
-    static const char *const ids[] = {"stop-block", "stop-error", "stop-full", "stop-pause",
-                                      "few",        "reads",      "slow",      "cut"};
+    static const char *const ids[] = {
+        "stop-block", "stop-error", "stop-full", "stop-pause", "few",  "reads",
+        "slow",       "cut",        "stop-dns",  "stop-half",  "some", "stop-stall",
+        "stop-html",  "stop-late",  "late",      "stop-vary",  "vary"};
     struct buf error = {0};
     grounds_open(
         &grounds,
@@ -49,6 +51,16 @@ static void only_faults_that_stop_writes_are_outages(void **state)
         "      - {at: 0s, id: reads, do: api.error, region: us-east-1, operations: [Query]}\n"
         "      - {at: 0s, id: slow, do: disk.slow, region: us-east-1, delay: 1ms}\n"
         "      - {at: 0s, id: cut, do: replication.pause, region: us-east-1}\n"
+        "      - {at: 0s, id: stop-dns, do: dns.fail, region: us-east-1}\n"
+        "      - {at: 0s, id: stop-half, do: client.block, percent: 50, region: us-east-1}\n"
+        "      - {at: 0s, id: some, do: client.block, percent: 49, region: us-east-1}\n"
+        "      - {at: 0s, id: stop-stall, do: client.block, how: stall, region: us-east-1}\n"
+        "      - {at: 0s, id: stop-html, do: api.error, form: html, region: us-east-1}\n"
+        "      - {at: 0s, id: stop-late, do: api.delay, delay: 1s, region: us-east-1}\n"
+        "      - {at: 0s, id: late, do: api.delay, delay: 999ms, region: us-east-1}\n"
+        "      - {at: 0s, id: stop-vary, do: api.delay, delay: 1s, jitter: 1s, region: us-east-1}\n"
+        "      - {at: 0s, id: vary, do: api.delay, delay: 1s, jitter: 1s, percent: 90, region: "
+        "us-east-1}\n"
         "      - {at: 1s, id: stop-pause, do: process.pause, region: us-east-1}\n",
         false);
     grounds.load = false;

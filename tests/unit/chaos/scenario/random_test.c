@@ -24,7 +24,7 @@
     "disk.full: 1, disk.slow: 1, disk.fsync_error: 1, disk.io_error: 1, disk.bitflip: 1, "         \
     "disk.torn_write: 1, disk.wipe: 1, api.error: 1, api.throttle: 1, index.delay: 1, "            \
     "transaction.hold: 1, ttl.delay: 1, read.delay: 1, zone.stop: 1, metadata.stop: 1, "           \
-    "region.disable: 1, replication.lag: 1"
+    "region.disable: 1, replication.lag: 1, api.delay: 1, dns.fail: 1"
 
 static void read_scenario(const char *yaml, struct scenario *scenario)
 {

@@ -167,6 +167,7 @@ static const char *const shortcuts[SCENARIO_VERB_COUNT] = {
     [VERB_DISK_WIPE] = "`region wipe`; `wipe()`",
     [VERB_API_ERROR] = "`api fail`; `failApi()`",
     [VERB_API_THROTTLE] = "`api throttle`; `throttle()`",
+    [VERB_API_DELAY] = "`api delay`",
     [VERB_READ_DELAY] = "`read delay`",
     [VERB_ZONE_STOP] = "`zone stop`",
     [VERB_ZONE_WIPE] = "`zone wipe`",

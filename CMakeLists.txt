@@ -166,7 +166,7 @@ tm_library(tables DIRS chaos/tables chaos/tables/sources LINKS scenario net regi
 tm_library(access DIRS chaos/tables/access LINKS scenario region_format)
 tm_library(workload DIRS chaos/workload LINKS os check scenario)
 tm_library(explore DIRS chaos/explore LINKS report)
-set(cluster_rooms proxy config status render stack door)
+set(cluster_rooms proxy config status render stack door sandbox)
 list(TRANSFORM cluster_rooms PREPEND chaos/cluster/)
 tm_library(cluster DIRS ${cluster_rooms} chaos/cluster LINKS os access tables explore workload)
 tm_library(postgresql DIRS chaos/cluster/postgresql LINKS cluster)

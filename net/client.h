@@ -27,6 +27,7 @@ struct client_config {
     /* If not 0, descriptors are reserved for so many connections. Further ones count as
      * DESCRIPTORS_POOL, and requests wait while that share is used up. */
     uint32_t connections_reserved;
+    struct socket_source *sockets; /* NULL: the server is in our own network */
 };
 
 struct http_answer {     /* borrowed for the callback */

@@ -339,6 +339,7 @@ void client_conn_open(struct client *client, struct client_request *request,
     conn->parser.data = conn;
     tcp_init(&conn->tcp, client->loop, &tcp_owner);
     conn->tcp.claim = claim;
+    conn->tcp.sockets = client->config.sockets;
     client_conn_carry(conn, request);
     struct sockaddr_storage address;
     if (tcp_address_numeric(client->config.address, &address))

@@ -11,9 +11,11 @@
 #include <poll.h>
 #include <stdio.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "net/socket_source.h"
 
 /* Of one socket in a round, so that a fast sender cannot starve the others. */
 enum { READS_MAX = 32 };
@@ -202,9 +204,20 @@ static void connect_done(uv_connect_t *connect, int status)
         tcp->owner->connected(tcp);
 }
 
+static int take_socket(struct tcp *tcp, const struct sockaddr *address)
+{
+    int fd = tcp->sockets->open(tcp->sockets, address);
+    int status = fd < 0 ? fd : uv_tcp_open(&tcp->handle, fd);
+    if (fd >= 0 && status < 0)
+        close(fd);
+    return status;
+}
+
 void tcp_connect(struct tcp *tcp, const struct sockaddr *address)
 {
-    int status = uv_tcp_connect(&tcp->connect, &tcp->handle, address, connect_done);
+    int status = tcp->sockets != NULL ? take_socket(tcp, address) : 0;
+    if (status == 0)
+        status = uv_tcp_connect(&tcp->connect, &tcp->handle, address, connect_done);
     if (status < 0)
         fail(tcp, status);
 }

@@ -15,6 +15,7 @@
 #include "net/loop.h"
 
 struct addrinfo;
+struct socket_source;
 struct tcp;
 
 struct tcp_owner {
@@ -41,6 +42,7 @@ struct tcp {
     uv_tcp_t handle;
     struct loop *loop;
     const struct tcp_owner *owner;
+    struct socket_source *sockets; /* for tcp_connect; NULL: our own network */
     struct loop_task flush;
     struct buf out;     /* what the owner has produced */
     struct buf writing; /* what libuv is writing */

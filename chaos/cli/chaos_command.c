@@ -37,7 +37,8 @@ struct arguments {
     const char *out;
     uint64_t seed, repeat, runs_max;
     struct share_place shard; /* count 0: not given */
-    bool has_repeat, keep_data, quiet;
+    bool has_repeat, keep_data, quiet, sandbox;
+    char *allowed_ports;
     struct publish publish;
     struct import_options import;
     char *regions; /* the names that import points into */
@@ -103,6 +104,8 @@ static const struct option_row options[] = {
      MEMBER(repeat), .low = 1,
      .high = REPEAT_MAX, .letter = 'n'},
     {"shard", "I/N", WORKER_SHARD_HELP, .take = take_shard},
+    {"sandbox", NULL, SANDBOX_HELP, MEMBER(sandbox)},
+    {"allow-port", "PORT", SANDBOX_PORT_HELP, MEMBER(allowed_ports)},
     {"keep-data", NULL, "Keep the data of the Regions, in DIR/data", MEMBER(keep_data),
      .letter = 'k'},
     {"max-runs", "N",
@@ -161,19 +164,22 @@ static bool find_text(const char *name, struct buf *to, struct buf *error)
     return false;
 }
 
-static bool load(const char *name, bool with_notes, struct scenario *scenario, struct buf *text,
-                 struct buf *error)
+static bool load(const struct arguments *arguments, const char *name, bool with_notes,
+                 struct scenario *scenario, struct buf *text, struct buf *error)
 {
-    return find_text(name, text, error) && config_expand_scenario(name, with_notes, text, error) &&
-           scenario_read(scenario, name, buf_view(text), error);
+    if (!find_text(name, text, error) || !config_expand_scenario(name, with_notes, text, error))
+        return false;
+    config_add_sandbox(arguments->sandbox, arguments->allowed_ports, text);
+    return scenario_read(scenario, name, buf_view(text), error);
 }
 
-static int check_one(const char *name)
+static int check_one(const struct arguments *arguments, const char *name)
 {
     struct scenario scenario cleanup(scenario_deinit);
     struct buf text cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
     scenario_init(&scenario);
-    bool good = load(name, true, &scenario, &text, &error) && run_check_tables(&scenario, &error);
+    bool good = load(arguments, name, true, &scenario, &text, &error) &&
+                run_check_tables(&scenario, &error);
     if (good)
         printf("%s: %s, %u phase%s, %u expectation%s\n", name, scenario.name, scenario.phase_count,
                plural(scenario.phase_count), scenario.expect.count, plural(scenario.expect.count));
@@ -186,7 +192,7 @@ static int check_all(const struct arguments *arguments)
 {
     int exit_code = EXIT_DONE;
     for (int i = 1; i < arguments->words.count; i++)
-        if (check_one(arguments->words.at[i]) != EXIT_DONE)
+        if (check_one(arguments, arguments->words.at[i]) != EXIT_DONE)
             exit_code = EXIT_FAILED;
     return exit_code;
 }
@@ -245,7 +251,7 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
     struct buf text cleanup(buf_deinit) = {0};
     const char *name = arguments->words.at[1];
     scenario_init(&scenario);
-    if (!load(name, number == 1, &scenario, &text, error))
+    if (!load(arguments, name, number == 1, &scenario, &text, error))
         return OUTCOME_HARNESS;
     char *directory cleanup(text_release) =
         choose_directory(arguments, scenario.name, number, error);
@@ -315,7 +321,7 @@ static int run_share(const struct arguments *arguments)
     struct buf text cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
     scenario_init(&scenario);
     if (worker_refuses_seeds(arguments->shard, arguments->has_repeat, "--repeat") ||
-        !load(arguments->words.at[1], true, &scenario, &text, &error)) {
+        !load(arguments, arguments->words.at[1], true, &scenario, &text, &error)) {
         terminal_print_lines(buf_view(&error));
         return EXIT_USAGE;
     }
@@ -514,5 +520,6 @@ int chaos_command(int argc, char **argv)
     arguments.repeat += !arguments.has_repeat;
     int exit_code = obey(&arguments);
     free(arguments.regions);
+    free(arguments.allowed_ports);
     return exit_code;
 }

@@ -21,11 +21,11 @@ struct arguments {
     struct drill_plan plan;
     struct command_request cluster;
     const char *cluster_file, *homes, *out, *regions, *health;
-    char *routing;
+    char *routing, *allowed_ports;
     json_t *services, *thresholds;
     struct table_sources sources;
     struct publish publish;
-    bool print, quiet, realistic;
+    bool print, quiet, realistic, sandbox;
 };
 
 static void take_no_failover(void *arguments, char *table, struct argp_state *state)
@@ -93,6 +93,8 @@ static const struct option_row options[] = {
     {"no-failover", "TABLE", "The program, or this table, waits for the Region on purpose; "
      "repeatable", .take = take_no_failover, .optional = true},
     {.help = "The run:", .group = 5},
+    {"sandbox", NULL, SANDBOX_HELP, MEMBER(sandbox)},
+    {"allow-port", "PORT", SANDBOX_PORT_HELP, MEMBER(allowed_ports)},
     {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
     {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
@@ -112,7 +114,8 @@ static const struct option_command command = {
             "takeover time, the missing writes and the strays.\v"
             "Without --cluster or --tables, the program makes its tables. It finds a service at "
             "TIDEMARK_SERVICE_URL, and the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
-            "An older SDK ignores that variable: pass it the value as its endpoint.\n\n"
+            "An older SDK ignores that variable: use --sandbox, or pass it the value as its "
+            "endpoint.\n\n"
             "Exit code: 0 pass, 1 strays or wrong data, 2 not understood or an error of the run, 3 "
             "unknown, 4 too slow."};
 
@@ -251,9 +254,12 @@ static bool apply_options(const struct arguments *given, struct config *config, 
     if ((given->regions != NULL && !config_set(config, "regions", given->regions, error)) ||
         (given->health != NULL && !config_set_health(config, given->health, error)) ||
         (given->routing != NULL && !config_set_routing(config, given->routing, error)) ||
+        (given->allowed_ports != NULL &&
+         !config_set_allowed_ports(config, given->allowed_ports, error)) ||
         !config_set_services(config, given->services, error) || !config_read_service(config, error))
         return false;
     config->realistic |= given->realistic;
+    config->sandbox |= given->sandbox;
     sources_override(&config->sources, &given->sources);
     return true;
 }
@@ -392,6 +398,7 @@ int drill_command(int argc, char **argv)
     json_decref(arguments.plan.no_failover_tables);
     json_decref(arguments.services);
     free(arguments.routing);
+    free(arguments.allowed_ports);
     sources_deinit(&arguments.sources);
     return code;
 }

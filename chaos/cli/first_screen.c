@@ -10,6 +10,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/render/render.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/control.h"
 #include "conflict/base/alloc.h"
@@ -48,6 +49,11 @@ void first_screen_print_json(const struct first_screen *screen)
         json_object_set_new(all, "log", json_string(screen->log));
     if (cluster->stacks != NULL)
         json_object_set_new(all, "service_url", json_string(stacks_url(cluster->stacks)));
+    const struct network_entry *sandbox = sandbox_entry(cluster->sandbox);
+    if (sandbox != NULL)
+        json_object_set_new(
+            all, "sandbox",
+            json_pack("{s:i, s:s}", "pid", sandbox->holder, "directory", sandbox->directory));
     json_t *dax cleanup(json_release) = dax_describe(cluster);
     if (json_array_size(dax) > 0)
         json_object_set(all, "dax", dax);

@@ -168,7 +168,9 @@ static bool configure(struct invocation *invocation, struct config *config, stru
     return config_options_apply(&invocation->settings, config, error) &&
            config_set_stores(config, invocation->stores, error) && config_check(config, error) &&
            config_set_services(config, invocation->services, error) &&
-           config_read_service(config, error) && config_load_users(config, error);
+           config_read_service(config, error) && config_load_users(config, error) &&
+           (config->sandbox || config->allowed_port_count == 0 ||
+            text_fail(error, SANDBOX_MISSING));
 }
 
 int up_command(struct invocation *invocation)
@@ -199,7 +201,8 @@ void shared_options_add_cluster(struct option_row table[OPTION_ROWS_MAX])
     for (const struct option_row *row = all; row->name != NULL; row++) {
         struct option_row rows[2] = {*row};
         rows->hidden = !option_is_among(
-            row->name, bytes_literal("tables|items|regions|port|config|service|health|routing"));
+            row->name, bytes_literal("tables|items|regions|port|config|service|health|routing|"
+                                     "sandbox|allow-port"));
         if (!option_is_among(row->name, bytes_literal("json|detach|with-parent")))
             option_add_rows(table, rows);
     }

@@ -29,6 +29,7 @@
 #include "chaos/cluster/cluster.h"
 #include "chaos/cluster/door/door.h"
 #include "chaos/cluster/positions_wait.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/control.h"
 #include "chaos/control/monitor/explore_api.h"
@@ -157,6 +158,8 @@ static void announce(struct up *up)
     up->control->starting = up->cluster.before_ready = false;
     uv_timer_stop(&up->wait_timer);
     up->cluster.restarts.after_crash = up->config->restart_crashed;
+    if (up->config->sandbox && up->cluster.stacks == NULL && !up->options.json)
+        fputs("tidemark: note: without --service, no program runs in the sandbox\n", stderr);
     if (up->options.json)
         first_screen_print_json(&screen);
     else
@@ -404,9 +407,12 @@ static bool open_service(struct up *up, struct buf *error)
     char door[ADDRESS_MAX], control[ADDRESS_MAX];
     control_find_addresses(up->control, door, control);
     const struct exec_cluster programs = {door, control, .ca_file = up->cluster.tls.ca_file,
+                                          .sandbox = sandbox_entry(up->cluster.sandbox),
                                           .tls = up->config->tls != NULL};
-    return stacks_open(
-        &(struct stacks_config){&up->cluster, &programs, up->data, on_service_changed, up}, error);
+    const struct stacks_config service = {
+        &up->cluster,       &programs, up->data,
+        on_service_changed, up,        sandbox_instance_networks(up->cluster.sandbox)};
+    return stacks_open(&service, error) && sandbox_forward_switch(up->cluster.sandbox, error);
 }
 
 static bool start(struct up *up, struct buf *error)
@@ -434,7 +440,8 @@ static bool start(struct up *up, struct buf *error)
     up->explore = explore_api_open(up->control, up->door);
     baseline_open(&up->cluster, &(struct baseline_events){on_reset_began, on_restored,
                                                           on_reset_ended, on_reset_broken, up});
-    return aws_open(&up->cluster, up->door, aws_services, error) && open_service(up, error) &&
+    return sandbox_open(&up->cluster, up->door, &up->control->address, error) &&
+           aws_open(&up->cluster, up->door, aws_services, error) && open_service(up, error) &&
            cluster_start(&up->cluster, error);
 }
 
@@ -462,6 +469,7 @@ static void serve(struct up *up, struct buf *error)
         recorder_close(up->recorder);
     baseline_close(&up->cluster);
     aws_close(&up->cluster);
+    sandbox_close(up->cluster.sandbox);
     if (up->door != NULL)
         door_close(up->door);
     cluster_deinit(&up->cluster);

@@ -182,7 +182,8 @@ struct cluster {
     uint64_t survey_began_ns;
     const char *closed_by; /* the id of a fault that a new Region would get around; NULL: none */
     struct stale_window stale_window;
-    struct stacks *stacks; /* chaos/cluster/stack; NULL: the user has no service */
+    struct sandbox *sandbox; /* chaos/cluster/sandbox; may be NULL */
+    struct stacks *stacks;   /* chaos/cluster/stack; NULL: the user has no service */
     void (*update_stacks)(
         struct stacks *stacks);       /* when a Region is killed, or changes its state */
     struct aws_hooks *aws;            /* may be NULL */

@@ -100,10 +100,17 @@ static bool take_client_files(struct cluster_tls *tls, const char *directory, st
     return true;
 }
 
+static void forget_client_files(struct cluster_tls *tls)
+{
+    free(steal(&tls->certificate_file));
+    free(steal(&tls->key_file));
+    free(steal(&tls->ca_file));
+}
+
 static bool prepare_for_clients(struct cluster_tls *tls, const struct config *config,
                                 const char *data, struct buf *error)
 {
-    if (strcmp(config->tls, CONFIG_TLS_AUTO) != 0)
+    if (config->tls != NULL && strcmp(config->tls, CONFIG_TLS_AUTO) != 0)
         return take_client_files(tls, config->tls, error);
     char *directory cleanup(text_release) = text_new("%s/tls/clients", data);
     return issue_for_clients(tls, config, directory, error) &&
@@ -149,14 +156,22 @@ bool cluster_tls_init(struct cluster_tls *tls, const struct config *config, cons
         tls->peers_directory = text_new("%s/tls/peers", data);
         tls->peers_authority = certificate_new_authority("Tidemark CA for Regions");
     }
-    return config->tls == NULL || prepare_for_clients(tls, config, data, error);
+    if (config->tls == NULL && !config->sandbox)
+        return true;
+    if (!prepare_for_clients(tls, config, data, error))
+        return false;
+    tls->door_certificate_file = xstrdup(tls->certificate_file);
+    tls->door_key_file = xstrdup(tls->key_file);
+    if (config->tls == NULL)
+        forget_client_files(tls);
+    return true;
 }
 
 void cluster_tls_deinit(struct cluster_tls *tls)
 {
-    free(tls->certificate_file);
-    free(tls->key_file);
-    free(tls->ca_file);
+    forget_client_files(tls);
+    free(tls->door_certificate_file);
+    free(tls->door_key_file);
     if (tls->issuer != NULL)
         issuer_deinit(tls->issuer);
     free(tls->issuer);

@@ -21,6 +21,8 @@
 struct cluster_tls {
     /* For clients; absolute paths. ca_file is NULL if the user's directory has none. */
     char *certificate_file, *key_file, *ca_file; /* NULL: no TLS */
+    char *door_certificate_file,
+        *door_key_file;    /* the same, but also for a sandbox without --tls */
     struct issuer *issuer; /* for AWS's rarer names; NULL: the CA is not ours */
 
     char *peers_directory; /* NULL: no mutual TLS */

@@ -3651,6 +3651,13 @@ components:
         pid: {type: integer, description: The id of the process of `tidemark up`.}
         service_url: {type: string, description: "With `--service`, the URL of the switch."}
         dax: {type: array, items: {$ref: "#/components/schemas/DaxCluster"}, description: "The DAX clusters, if any."}
+        sandbox:
+          type: object
+          description: With `--sandbox`, the network for commands that are no instances of the service.
+          required: [pid, directory]
+          properties:
+            pid: {type: integer, description: The process that holds the network.}
+            directory: {type: string, description: The directory with the CA and the resolver's settings.}
         log: {type: string, description: "With `--detach`, the path of the log."}
         tls: {$ref: "#/components/schemas/Tls"}
         inputs:

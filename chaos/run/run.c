@@ -20,6 +20,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/door/door_degrade.h"
 #include "chaos/cluster/render/render_notes.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/scenario/random.h"
@@ -161,6 +162,7 @@ static bool configure(struct run *run, struct buf *error)
     configure_lag(from, to);
     to->only_regions = to->of_run = true;
     to->auto_scaling = from->auto_scaling != 0;
+    to->sandbox = from->sandbox;
     to->peer_tls = from->peer_tls;
     for (uint8_t i = 0; from->dax && i < from->data_count; i++)
         to->dax[from->region[i].id].place = i + 1;
@@ -206,7 +208,8 @@ static bool open_cluster(struct run *run, struct buf *error)
         return false;
     run->control->door_port = address.port;
     address_print(&run->control->address, run->control_address);
-    return aws_open(&run->cluster, run->door, aws_services, error) && service_open(run, error);
+    return sandbox_open(&run->cluster, run->door, &run->control->address, error) &&
+           aws_open(&run->cluster, run->door, aws_services, error) && service_open(run, error);
 }
 
 static void on_event(void *context, const struct cluster_event *event)
@@ -242,6 +245,7 @@ static void open_parts(struct run *run)
                                              .control = run->control_address,
                                              .endpoints = run->endpoints,
                                              .service = stacks_url(run->cluster.stacks),
+                                             .sandbox = sandbox_entry(run->cluster.sandbox),
                                              .cluster_key = cluster_auth_key(&run->cluster.auth),
                                              .output = run->program_log,
                                              .history = &run->evidence.history,
@@ -316,6 +320,7 @@ static void close_all(struct run *run)
     load_free(run->table_load);
     stacks_close(run->cluster.stacks);
     aws_close(&run->cluster);
+    sandbox_close(run->cluster.sandbox);
     if (run->workload != NULL)
         workload_free(run->workload);
     step_deinit(&run->step);

@@ -6,6 +6,7 @@
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/tables/load.h"
 #include "chaos/workload/exec.h"
@@ -72,6 +73,7 @@ bool service_configure(struct run *run, struct buf *error)
     list(&cluster->items, &sources->items);
     list(&cluster->parameters, &sources->parameters);
     if (!set_list(run, "function", &cluster->functions, error) ||
+        !set_list(run, "allow-port", &cluster->allowed_ports, error) ||
         !set_list(run, "kinesis", &cluster->kinesis, error))
         return false;
     return sources_read(sources, &run->plans, error) && check_regions(cluster, &run->plans, error);
@@ -91,10 +93,12 @@ bool service_open(struct run *run, struct buf *error)
 {
     const struct exec_cluster programs = {.door = run->door_address,
                                           .control = run->control_address,
+                                          .sandbox = sandbox_entry(run->cluster.sandbox),
                                           .endpoint = run->scenario->workload.endpoint};
-    return stacks_open(
-        &(struct stacks_config){&run->cluster, &programs, run->output.directory, on_changed, run},
-        error);
+    const struct stacks_config service = {
+        &run->cluster, &programs, run->output.directory,
+        on_changed,    run,       sandbox_instance_networks(run->cluster.sandbox)};
+    return stacks_open(&service, error) && sandbox_forward_switch(run->cluster.sandbox, error);
 }
 
 static void on_started(struct cluster_wait *wait, bool reached)

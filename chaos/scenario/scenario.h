@@ -140,7 +140,8 @@ struct scenario_cluster {
     uint32_t transitions_speed; /* conflict/base/transitions.h */
     const char *account;        /* as `up --account`, with commas; NULL: the default */
     struct accounts accounts;   /* what it says */
-    bool dax;
+    bool dax, sandbox;
+    struct scenario_texts allowed_ports;
     bool realistic;                                           /* `link` has its values already */
     struct scenario_texts tables, items, parameters, kinesis; /* as the options of `up` */
     struct scenario_region region[SCENARIO_REGIONS_MAX];      /* as the file lists them */

@@ -2,6 +2,7 @@
 /* Every key of a scenario file: its type, bounds, default and meaning. */
 
 #include "chaos/scenario/fields.h"
+#include "chaos/scenario/sandbox_settings.h"
 
 #include <signal.h>
 
@@ -82,6 +83,12 @@ static const struct choice key_choices[] = {
 
 #define OF(type, member) .offset = offsetof(struct type, member)
 
+static json_t *ports_schema(void)
+{
+    return json_pack("{s:s, s:i, s:i, s:{s:[s, s]}}", "type", "array", "minItems", 1, "maxItems",
+                     SANDBOX_PORTS_MAX, "items", "type", "integer", "string");
+}
+
 static const struct field cluster_fields[] = {
     {.key = "config",
      .type = FIELD_CUSTOM,
@@ -130,6 +137,18 @@ static const struct field cluster_fields[] = {
      OF(scenario_cluster, dax),
      .standard = "false",
      .help = "Each Region has a DAX cluster for your program; DescribeClusters tells its port"},
+    {.key = "sandbox",
+     .type = FIELD_BOOL,
+     OF(scenario_cluster, sandbox),
+     .standard = "false",
+     .help = SANDBOX_HELP},
+    {.key = "allow_port",
+     .type = FIELD_TEXTS,
+     OF(scenario_cluster, allowed_ports),
+     .min = 1,
+     .max = 4096,
+     .schema = ports_schema,
+     .help = "The ports of 127.0.0.1 that the sandbox can reach"},
     {.key = "auto_scaling",
      .type = FIELD_CHOICE,
      OF(scenario_cluster, auto_scaling),

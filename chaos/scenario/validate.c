@@ -7,8 +7,10 @@
 
 #include <math.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/scenario/function.h"
+#include "chaos/scenario/sandbox_settings.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -313,6 +315,19 @@ static void check_functions(struct reader *reader, const struct node *node)
     }
 }
 
+static void check_allowed_ports(struct reader *reader, const struct node *node)
+{
+    const struct scenario_cluster *cluster = &reader->scenario->cluster;
+    for (uint32_t i = 0; reader->errors == 0 && i < cluster->allowed_ports.count; i++) {
+        uint64_t port;
+        if (!cluster->sandbox)
+            reader_fail(reader, node, SANDBOX_MISSING);
+        else if (i == SANDBOX_PORTS_MAX ||
+                 !text_parse_whole(cluster->allowed_ports.at[i], UINT16_MAX, &port) || port == 0)
+            reader_fail(reader, node, SANDBOX_PORTS_EXPECTED, SANDBOX_PORTS_MAX);
+    }
+}
+
 void scenario_validate(struct reader *reader, const struct node *root)
 {
     const struct scenario *scenario = reader->scenario;
@@ -328,6 +343,7 @@ void scenario_validate(struct reader *reader, const struct node *root)
         reader_fail(reader, node_find(node_find(root, "cluster"), "tables"),
                     "these are for a program: a built-in workload makes its own table");
     check_functions(reader, node_find(node_find(root, "cluster"), "functions"));
+    check_allowed_ports(reader, node_find(node_find(root, "cluster"), "allow_port"));
     if (reader->errors == 0 && scenario->cluster.dax && scenario->workload.kind != SCENARIO_EXEC)
         reader_fail(reader, node_find(node_find(root, "cluster"), "dax"),
                     "DAX is for a program: a built-in workload does not use it");

@@ -11,9 +11,11 @@
 #include <inttypes.h>
 #include <signal.h>
 #include <stdio.h>
+#include <strings.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/os/network.h"
 #include "chaos/base/text/text.h"
 #include "chaos/workload/workload_internal.h"
 #include "conflict/base/alloc.h"
@@ -76,15 +78,18 @@ static void set_cluster(const struct exec_cluster *cluster, bool all_services,
     snprintf(url, sizeof(url), "%s://%s", cluster->tls ? "https" : "http", cluster->door);
     set(environment, "TIDEMARK_ENDPOINT", url);
     set_endpoints(cluster, environment);
-    set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
-    set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
-    if (cluster->service != NULL) {
-        set(environment, "TIDEMARK_SERVICE_URL", cluster->service);
-        set(environment, "AWS_ENDPOINT_URL_ROUTE53_RECOVERY_CLUSTER", url);
+    /* A sandbox needs no endpoint, unless the user's own would take DynamoDB's calls away. */
+    if (cluster->sandbox == NULL || user_has("AWS_ENDPOINT_URL")) {
+        set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
+        set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
+        if (cluster->service != NULL)
+            set(environment, "AWS_ENDPOINT_URL_ROUTE53_RECOVERY_CLUSTER", url);
     }
+    if (cluster->service != NULL)
+        set(environment, "TIDEMARK_SERVICE_URL", cluster->service);
     /* With `true` here or in the AWS config file, an SDK would go to the real AWS. */
     set(environment, "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS", "false");
-    if (all_services)
+    if (all_services && cluster->sandbox == NULL)
         set(environment, "AWS_ENDPOINT_URL", url);
     if (cluster->ca_file != NULL) {
         set(environment, "AWS_CA_BUNDLE", cluster->ca_file);
@@ -107,6 +112,51 @@ static void set_credentials(const struct exec_cluster *cluster, struct text_list
     set_default(environment, "AWS_SECRET_ACCESS_KEY", EXEC_DUMMY_KEY);
 }
 
+/* Whether the user's variable would send a program's calls past the sandbox's names. */
+static bool bypasses_sandbox(const char *name)
+{
+    static const char *const names[] = {"HTTP_PROXY",
+                                        "HTTPS_PROXY",
+                                        "ALL_PROXY",
+                                        "NO_PROXY",
+                                        "AWS_ENDPOINT_URL_DYNAMODB",
+                                        "AWS_ENDPOINT_URL_DYNAMODB_STREAMS",
+                                        "AWS_ENDPOINT_URL_ROUTE53_RECOVERY_CLUSTER"};
+    for (size_t i = 0; i < array_len(names); i++)
+        if (strcasecmp(name, names[i]) == 0)
+            return true;
+    return false;
+}
+
+/* Appends the trust store to the user's options. The JVM knows both kinds of quotes, but no escape.
+ */
+static void set_java_trust(const char *directory, struct text_list *environment)
+{
+    struct buf options cleanup(buf_deinit) = {0};
+    const char *own = getenv("JAVA_TOOL_OPTIONS");
+    if (own != NULL)
+        buf_printf(&options, "%s ", own);
+    buf_append_text(&options, "-Djavax.net.ssl.trustStoreType=PKCS12 -Djavax.net.ssl.trustStore=");
+    for (const char *at = directory; *at != 0; at++)
+        buf_printf(&options,
+                   *at == '\''                           ? "\"%c\""
+                   : *at == '"' || isspace((uint8_t)*at) ? "'%c'"
+                                                         : "%c",
+                   *at);
+    buf_append_text(&options, "/" EXEC_TRUST_STORE_FILE);
+    set(environment, "JAVA_TOOL_OPTIONS", buf_text(&options));
+}
+
+static void set_sandbox(const char *directory, struct text_list *environment)
+{
+    char *ca_file cleanup(text_release) = text_new("%s/" EXEC_CA_FILE, directory);
+    set(environment, "AWS_CA_BUNDLE", ca_file);
+    set(environment, "NODE_EXTRA_CA_CERTS", ca_file);
+    set(environment, "SSL_CERT_FILE", ca_file);
+    set_java_trust(directory, environment);
+    set(environment, "AWS_EC2_METADATA_DISABLED", "true");
+}
+
 void exec_place(struct text_list *environment, const char *region, const char *port)
 {
     set(environment, "AWS_REGION", region);
@@ -123,12 +173,15 @@ void exec_environment(const struct exec_cluster *cluster, struct text_list *envi
         if (equals == NULL)
             continue;
         char *name cleanup(text_release) = xstrndup(*at, (size_t)(equals - *at));
-        set(environment, name, equals + 1);
+        if (cluster->sandbox == NULL || !bypasses_sandbox(name))
+            set(environment, name, equals + 1);
     }
     set_cluster(cluster,
                 cluster->endpoint == SCENARIO_ENDPOINT_ALL && !user_has("AWS_ENDPOINT_URL"),
                 environment);
     set_credentials(cluster, environment);
+    if (cluster->sandbox != NULL)
+        set_sandbox(cluster->sandbox->directory, environment);
     snprintf(seed, sizeof(seed), "%" PRIu64, cluster->seed);
     set(environment, "TIDEMARK_SEED", seed);
     if (cluster->explores)
@@ -153,6 +206,7 @@ static void build(const struct workload *workload, struct text_list *environment
                                             .control = config->control ? config->control : "",
                                             .regions = buf_text(&names),
                                             .service = config->service,
+                                            .sandbox = config->sandbox,
                                             .endpoints = config->endpoints,
                                             .seed = config->seed,
                                             .endpoint = workload->settings->endpoint},
@@ -196,6 +250,7 @@ bool workload_start_command(const struct workload *workload, const char *const *
     const struct program_supervisor_config config = {.argv = (char *const *)(uintptr_t)argv,
                                                      .environment = environment.at,
                                                      .output = fd,
+                                                     .network = workload->config.sandbox,
                                                      .output_max = workload->config.output_max > 0
                                                                        ? workload->config.output_max
                                                                        : SUPERVISOR_OUTPUT_MAX};

@@ -38,6 +38,7 @@ struct workload_config {
     uint64_t output_max;     /* of that file; 0: SUPERVISOR_OUTPUT_MAX */
     struct history *history; /* what is over is appended */
     uint64_t seed;
+    const struct network_entry *sandbox; /* of its commands; may be NULL */
     /* Whether the Region has a fault that only the front door applies. The built-in clients then go
      * through the door, and otherwise to the Region's own port. May be NULL. */
     bool (*needs_door)(void *context, uint8_t region_index);

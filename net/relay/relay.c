@@ -250,6 +250,7 @@ static void open_server(struct pair *pair)
     const char *address = pair->request.target->address;
     struct sockaddr_storage numeric;
     pair->server = side_new(pair, HTTP_RESPONSE);
+    pair->server->tcp.sockets = pair->request.target->sockets;
     if (tcp_address_numeric(address, &numeric))
         on_found(pair->server, (struct sockaddr *)&numeric);
     else

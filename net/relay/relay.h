@@ -17,10 +17,11 @@ struct relay;
 
 enum relay_way { RELAY_OPEN, RELAY_CUT, RELAY_FROZEN };
 
-struct relay_target {    /* the owner's; it outlives the relay */
-    const char *address; /* HOST:PORT */
-    const char *mark;    /* a header line that its answers get, with its CRLF */
-    enum relay_way way;  /* changed by relay_set_way */
+struct relay_target {              /* the owner's; it outlives the relay */
+    const char *address;           /* HOST:PORT */
+    const char *mark;              /* a header line that its answers get, with its CRLF */
+    enum relay_way way;            /* changed by relay_set_way */
+    struct socket_source *sockets; /* NULL: it is in our own network */
 };
 
 struct relay_request {

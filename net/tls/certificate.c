@@ -9,6 +9,7 @@
 #include <limits.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
+#include <openssl/pkcs12.h>
 #include <openssl/x509v3.h>
 #include <stdio.h>
 #include <unistd.h>
@@ -146,6 +147,29 @@ bool certificate_save(const struct certificate *certificate, const char *directo
 {
     return (key_name == NULL || save_file(certificate, directory, key_name, true, error)) &&
            save_file(certificate, directory, name, false, error);
+}
+
+/* Java ignores a certificate that lacks this attribute, whose value says what it is trusted for. */
+#define JAVA_TRUSTED_USAGE "2.16.840.1.113894.746875.1.1"
+
+void certificate_encode_trust_store(const struct certificate *authority, struct buf *to)
+{
+    STACK_OF(PKCS12_SAFEBAG) *bags = NULL;
+    STACK_OF(PKCS7) *safes = NULL;
+    unsigned char *encoded = NULL;
+    const void *usage = OBJ_nid2obj(NID_anyExtendedKeyUsage);
+    PKCS12_SAFEBAG *bag = PKCS12_add_cert(&bags, authority->x509);
+    check(bag != NULL);
+    check(PKCS12_add1_attr_by_txt(bag, JAVA_TRUSTED_USAGE, V_ASN1_OBJECT, usage, -1) == 1);
+    check(PKCS12_add_safe(&safes, bags, -1, 0, NULL) == 1);
+    PKCS12 *store = PKCS12_add_safes(safes, 0);
+    int len = i2d_PKCS12(store, &encoded);
+    check(len > 0);
+    buf_append(to, encoded, (size_t)len);
+    OPENSSL_free(encoded);
+    PKCS12_free(store);
+    sk_PKCS7_pop_free(safes, PKCS7_free);
+    sk_PKCS12_SAFEBAG_pop_free(bags, PKCS12_SAFEBAG_free);
 }
 
 static BIO *open_file(const char *directory, const char *name)

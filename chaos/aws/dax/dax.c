@@ -10,6 +10,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/door/door_guest.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "net/tls/tls.h"
 
 enum { FIRST_PORT = 8111 };
@@ -113,8 +114,10 @@ static void free_handle(uv_handle_t *handle)
 
 static void close_node(struct dax_node *node, bool keeps_port)
 {
-    if (node->listener != NULL)
+    if (node->listener != NULL) {
         uv_close((uv_handle_t *)steal(&node->listener), free_handle);
+        sandbox_end_forward(node->cluster->region->cluster->sandbox, &node->address);
+    }
     dax_disconnect(node);
     if (keeps_port || node->hold_fd < 0)
         return;
@@ -133,7 +136,10 @@ static int open_node(struct dax_node *node)
     check(uv_tcp_init(&node->cluster->region->cluster->loop->uv, node->listener) == 0);
     node->listener->data = node;
     int status = uv_tcp_bind(node->listener, (struct sockaddr *)&numeric, 0);
-    return status < 0 ? status : uv_listen((uv_stream_t *)node->listener, SOMAXCONN, dax_accept);
+    if (status == 0)
+        status = uv_listen((uv_stream_t *)node->listener, SOMAXCONN, dax_accept);
+    return status < 0 ? status
+                      : sandbox_forward(node->cluster->region->cluster->sandbox, &node->address);
 }
 
 static uint16_t port_of_option(const struct aws_region *region)

@@ -4,6 +4,7 @@
 #include "chaos/aws/lambda/lambda_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "region/api/sigv4.h"
 
 enum { ANSWER_SHOWN_MAX = 200 };
@@ -31,6 +32,7 @@ static void connect_function(struct lambda *lambda, struct function *function)
                                          .connections_max =
                                              is_emulated(function) ? 1 : INVOKE_CONNECTIONS_MAX,
                                          .connections_reserved = 1,
+                                         .sockets = sandbox_sockets(lambda->cluster->sandbox),
                                          .answer_bytes_max = BATCHER_BYTES_MAX};
     function->client = client_new(lambda->cluster->loop, &config);
 }

@@ -14,7 +14,7 @@
 
 #include "conflict/base/bytes.h"
 
-enum { OPTION_WORDS_MAX = 64, OPTION_ROWS_MAX = 128, OPTION_ABBREVIATIONS_MAX = 3 };
+enum { OPTION_WORDS_MAX = 64, OPTION_ROWS_MAX = 128, OPTION_ABBREVIATIONS_MAX = 5 };
 
 enum option_kind {
     OPTION_TEXT,     /* const char *, borrowed of argv */

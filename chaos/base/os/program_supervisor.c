@@ -19,6 +19,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/os/network.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text_output.h"
 #include "conflict/base/alloc.h"
@@ -107,9 +108,10 @@ _Noreturn static void become(const struct program_supervisor_config *config, int
 {
     setsid();
     reset_signals();
+    bool placed = config->network == NULL || network_enter(config->network);
     prctl(PR_SET_PDEATHSIG, SIGKILL);
     int nothing = open("/dev/null", O_RDONLY);
-    if (getppid() == parent && nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
+    if (placed && getppid() == parent && nothing >= 0 && dup2(nothing, STDIN_FILENO) >= 0 &&
         dup2(output, STDOUT_FILENO) >= 0 && dup2(output, STDERR_FILENO) >= 0)
         execvpe(config->argv[0], config->argv, config->environment);
     int reason = errno;

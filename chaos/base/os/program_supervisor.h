@@ -23,8 +23,9 @@ enum { SUPERVISOR_TAIL_BYTES = 1 << 14 }; /* of the output's end, kept in any ca
 struct program_supervisor_config {
     char *const *argv;
     char *const *environment;
-    int output;          /* descriptor */
-    uint64_t output_max; /* of bytes from the beginning */
+    int output;                          /* descriptor */
+    uint64_t output_max;                 /* of bytes from the beginning */
+    const struct network_entry *network; /* network.h; NULL: it runs in ours */
 };
 
 struct program_supervisor {

@@ -78,6 +78,8 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
     "health" "it needs config.service"
     "routing" "it needs config.service"
     "switch" "it needs config.service"
+    "sandbox" "it needs config.service"
+    "allow_port" "it needs config.sandbox"
     "control" "the control API stays on the pod's loopback address; use kubectl port-forward"
     "listen" "the front door listens on all addresses of the pod"
     "port" "use the value service.port"

@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/scenario/sandbox_settings.h"
 #include "chaos/scenario/service.h"
 #include "chaos/tables/sources/sources.h"
 #include "conflict/base/bytes.h"
@@ -74,6 +75,9 @@ struct config {
     char *limits; /* of each Region: NAME=N,NAME=N,... as `tidemark-region --set` takes them; or
                      NULL */
     char *tls;    /* for clients: CONFIG_TLS_AUTO or a directory (cluster_tls.h); NULL: none */
+    bool sandbox;
+    uint16_t allowed_ports[SANDBOX_PORTS_MAX];
+    uint32_t allowed_port_count;
     bool auto_scaling;
     bool peer_tls; /* mutual TLS between the regions */
     bool copies;   /* three in each Region, and an archive */
@@ -155,6 +159,7 @@ bool config_set_services(struct config *config, const json_t *values, struct buf
 bool config_set_health(struct config *config, const char *text, struct buf *error);
 bool config_set_routing(struct config *config, const char *text, struct buf *error);
 bool config_set_switch(struct config *config, const char *text, struct buf *error);
+bool config_set_allowed_ports(struct config *config, const char *text, struct buf *error);
 /* When all else is set. Each line of `error` is a mistake. */
 bool config_read_service(struct config *config, struct buf *error);
 

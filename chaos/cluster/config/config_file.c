@@ -228,6 +228,11 @@ static void read_allowed_hosts(struct config_reader *file, const struct node *li
     read_joined(file, list, "allow-host", "a list of host names");
 }
 
+static void read_allowed_ports(struct config_reader *file, const struct node *list)
+{
+    read_joined(file, list, "allow-port", "a list of ports");
+}
+
 static void read_functions(struct config_reader *file, const struct node *list)
 {
     read_joined(file, list, "function", "a list of NAME=URL");
@@ -379,6 +384,7 @@ static void read_setting(struct config_reader *file, const struct node *node, co
         {"mrsc", read_mrsc},
         {"homes", read_homes},
         {"allow_host", read_allowed_hosts},
+        {"allow_port", read_allowed_ports},
         {"tables", read_tables},
         {"items", read_items},
         {"parameters", read_parameters},

@@ -37,6 +37,14 @@ static json_t *list_of(const char *text)
     return list;
 }
 
+static json_t *allowed_ports_of(const struct config *config)
+{
+    json_t *ports = config->allowed_port_count > 0 ? json_array() : NULL;
+    for (uint32_t i = 0; i < config->allowed_port_count; i++)
+        json_array_append_new(ports, json_integer(config->allowed_ports[i]));
+    return ports;
+}
+
 static json_t *unless_empty(json_t *list)
 {
     return json_array_size(list) > 0 ? json_incref(list) : NULL;
@@ -110,6 +118,8 @@ static json_t *values_of(const struct config *config, bool with_witness)
         {"auto_scaling", config->auto_scaling ? json_string("on") : NULL},
         {"peer_tls", config->peer_tls ? json_true() : NULL},
         {"dax", dax ? json_true() : NULL},
+        {"sandbox", config->sandbox ? json_true() : NULL},
+        {"allow_port", allowed_ports_of(config)},
         {"kinesis", list_of(config->kinesis)},
         {"functions", list_of(config->functions)},
         {"homes", homes_of(config)},
@@ -172,11 +182,16 @@ static void go_to_line(struct writer *writer, uint32_t line, int depth)
 }
 
 /* Writes the node as JSON, each value in the line that it had. `changes` has the node's shape: its
- * further members are added, null removes a member, and its elements go before those of a list. */
+ * further members are added, null removes a member, and its elements go before those of a list.
+ * A boolean replaces the node, and so does any change of an empty node. */
 static void write_node(struct writer *writer, const struct node *node, json_t *changes, int depth)
 {
     static const char comma[] = ", ";
     go_to_line(writer, node->line, depth);
+    if (json_is_boolean(changes) || (changes != NULL && node_is_null(node))) {
+        put(writer, json_incref(changes), "");
+        return;
+    }
     if (node->kind == NODE_SCALAR) {
         put(writer, node_is_null(node) ? json_null() : json_string(node->text), "");
         return;
@@ -276,28 +291,53 @@ static void add_maps(struct reader *reader, const struct node *homes, json_t *ch
     }
 }
 
+/* NULL: the text has a mistake, which scenario_read will report. */
+static const struct node *parse(struct arena *arena, const struct buf *text)
+{
+    struct buf ignored cleanup(buf_deinit) = {0};
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    bool good = text->len <= SCENARIO_FILE_MAX &&
+                document_parse(arena, "", buf_view(text), 0, documents, &count, &ignored) &&
+                count == 1;
+    return good ? *documents : NULL;
+}
+
+static void rewrite(const struct node *root, json_t *changes, struct buf *text)
+{
+    buf_reset(text);
+    write_node(&(struct writer){text, 1}, root, changes, 0);
+    buf_append_u8(text, '\n');
+}
+
 bool config_expand_scenario(const char *file, bool with_notes, struct buf *text, struct buf *error)
 {
     struct arena arena cleanup(arena_deinit) = {0};
-    struct buf ignored cleanup(buf_deinit) = {0};
     struct reader reader = {.file = file, .arena = &arena, .error = error, .reads_files = true};
-    struct node *documents[DOCUMENTS_MAX];
-    uint32_t count;
-    if (text->len > SCENARIO_FILE_MAX ||
-        !document_parse(&arena, file, buf_view(text), 0, documents, &count, &ignored) || count != 1)
+    const struct node *root = parse(&arena, text);
+    if (root == NULL)
         return true;
     json_t *changes cleanup(json_release) = json_object();
-    const struct node *named = node_find(node_find(documents[0], "cluster"), "config");
+    const struct node *named = node_find(node_find(root, "cluster"), "config");
     if (named != NULL)
         add_config(&reader, named, with_notes, changes);
-    if (node_find(documents[0], "homes") != NULL)
-        add_maps(&reader, node_find(documents[0], "homes"), changes);
+    if (node_find(root, "homes") != NULL)
+        add_maps(&reader, node_find(root, "homes"), changes);
     if (reader.errors > 0 || json_object_size(changes) == 0)
         return reader.errors == 0;
-    buf_reset(text);
-    write_node(&(struct writer){text, 1}, documents[0], changes, 0);
-    buf_append_u8(text, '\n');
+    rewrite(root, changes, text);
     return text->len <= SCENARIO_FILE_MAX ||
            text_fail(error, "%s: too large: with its maps, a scenario has at most %d bytes\n", file,
                      SCENARIO_FILE_MAX);
+}
+
+void config_add_sandbox(bool sandbox, const char *ports, struct buf *text)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    const struct node *root = sandbox || ports != NULL ? parse(&arena, text) : NULL;
+    json_t *changes cleanup(json_release) =
+        json_pack("{s:{s:o*, s:o*}}", "cluster", "sandbox", sandbox ? json_true() : NULL,
+                  "allow_port", list_of(ports));
+    if (root != NULL)
+        rewrite(root, changes, text);
 }

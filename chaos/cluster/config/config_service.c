@@ -91,6 +91,21 @@ bool config_set_routing(struct config *config, const char *text, struct buf *err
     return true;
 }
 
+bool config_set_allowed_ports(struct config *config, const char *text, struct buf *error)
+{
+    char *list cleanup(text_release) = xstrdup(text);
+    config->allowed_port_count = 0;
+    for (char *rest = list; rest != NULL;) {
+        uint64_t port;
+        if (config->allowed_port_count == SANDBOX_PORTS_MAX ||
+            !text_parse_whole(strsep(&rest, ","), UINT16_MAX, &port) || port == 0)
+            return text_fail(error, "allow-port '%.64s': " SANDBOX_PORTS_EXPECTED, text,
+                             SANDBOX_PORTS_MAX);
+        config->allowed_ports[config->allowed_port_count++] = (uint16_t)port;
+    }
+    return true;
+}
+
 bool config_set_switch(struct config *config, const char *text, struct buf *error)
 {
     uint64_t port = 0;

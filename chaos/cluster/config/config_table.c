@@ -339,6 +339,7 @@ const struct config_setting config_table[] = {
                 "is modifying is refused) or serialize (it waits its turn)"},
     {.key = "homes"},
     {"allow_host", {"allow-host", "NAME[,...]", .kind = OPTION_LIST,
+     .abbreviations = {"al", "all", "allo", "allow", "allow-"},
      .help = "Further host names of the control API and of --tls auto, such as a container's"},
      .set = set_allow_host},
     {"only_regions", {"only-regions", .kind = OPTION_TRUTH,
@@ -364,6 +365,9 @@ const struct config_setting config_table[] = {
      .help = "The port of the service's users (default: 80 above --port, so 8080); 0 takes a "
              "free one"},
      .set = config_set_switch},
+    {"sandbox", {"sandbox", .kind = OPTION_TRUTH, .help = SANDBOX_HELP}, SWITCH(sandbox)},
+    {"allow_port", {"allow-port", "PORT", .kind = OPTION_LIST, .help = SANDBOX_PORT_HELP},
+     .set = config_set_allowed_ports},
     {"dax", {"dax", "R[=PORT]", .kind = OPTION_LIST,
      .help = "Start a DAX cluster in this region (default port: 8111, then 8112); repeatable"},
      .set = set_dax},

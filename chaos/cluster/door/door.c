@@ -384,7 +384,7 @@ struct door *door_open(struct cluster *cluster, const char *address, struct buf 
                                            .unsent = on_unsent,
                                            .handshake_failed = on_handshake_failed,
                                            .context = door};
-    const struct server_tls tls = {cluster->tls.certificate_file, cluster->tls.key_file,
+    const struct server_tls tls = {cluster->tls.door_certificate_file, cluster->tls.door_key_file,
                                    .optional = true, .issuer = cluster->tls.issuer};
     struct server_limits limits = server_limits_default();
     limits.shares_connections = true; /* an SDK sends all its calls on one */

@@ -57,7 +57,7 @@ struct proxy *proxy_new(struct proxy_set *set, const char *name, const struct ad
     proxy->listen = *listen;
     proxy->upstream = proxy->target = *upstream;
     proxy->is_link = is_link;
-    proxy->hold_fd = -1;
+    proxy->hold_fd = proxy->given_fd = -1;
     proxy->seed = seed_of(set->seed, name);
     rng_init(&proxy->rng, proxy->seed);
     list_init(&proxy->toxics[0]);

@@ -58,6 +58,7 @@ struct proxy {
     struct loop *loop;
     struct rng rng;
     int hold_fd;        /* -1: the port is not held */
+    int given_fd;       /* a bound socket that proxy_enable takes in place of `listen`; or -1 */
     uv_tcp_t *listener; /* NULL: does not listen */
     struct list connections;
 };

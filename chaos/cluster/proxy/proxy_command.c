@@ -80,7 +80,7 @@ static int start_listening(struct proxy *proxy)
     struct sockaddr_storage at;
     if (proxy->listener != NULL)
         return 0;
-    if (proxy->hold_fd < 0) {
+    if (proxy->hold_fd < 0 && proxy->given_fd < 0) {
         int held = address_hold(&proxy->listen);
         if (held < 0)
             return held;
@@ -90,7 +90,10 @@ static int start_listening(struct proxy *proxy)
     proxy->listener = xcalloc(1, sizeof(*proxy->listener));
     check(uv_tcp_init(&proxy->loop->uv, proxy->listener) == 0);
     proxy->listener->data = proxy;
-    int failed = uv_tcp_bind(proxy->listener, (const struct sockaddr *)&at, 0);
+    int failed = proxy->given_fd >= 0
+                     ? uv_tcp_open(proxy->listener, proxy->given_fd)
+                     : uv_tcp_bind(proxy->listener, (const struct sockaddr *)&at, 0);
+    proxy->given_fd = -1;
     if (failed == 0)
         failed = uv_listen((uv_stream_t *)proxy->listener, BACKLOG, on_connection);
     if (failed != 0)

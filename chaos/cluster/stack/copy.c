@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/os/network.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/stack/stacks_internal.h"
@@ -61,8 +62,12 @@ bool copy_init(struct stack *stack, struct buf *error)
     else
         unlink(stack->log = text_new("%s/service-%s.log", stacks->config.directory, name));
     snprintf(stack->mark, sizeof(stack->mark), "x-tidemark-region: %s\r\n", name);
-    stack->target = (struct relay_target){stack->address, stack->mark, RELAY_CUT};
-    stack->client = client_new(stacks->loop, &(struct client_config){.address = stack->address});
+    if (!stack->external && stacks->config.networks != NULL)
+        stack->network = &stacks->config.networks[stack_index(stack)];
+    struct socket_source *sockets = stack->network != NULL ? &stack->network->sockets : NULL;
+    stack->target = (struct relay_target){stack->address, stack->mark, RELAY_CUT, sockets};
+    stack->client = client_new(
+        stacks->loop, &(struct client_config){.address = stack->address, .sockets = sockets});
     return true;
 }
 
@@ -201,7 +206,7 @@ static int spawn(struct stack *stack)
     exec_place(environment, stack->region->name, strrchr(stack->address, ':') + 1);
     const struct program_supervisor_config config = {
         (char *const *)(uintptr_t)stack->stacks->settings->exec, environment->at, fd,
-        SUPERVISOR_OUTPUT_MAX};
+        SUPERVISOR_OUTPUT_MAX, stack->network != NULL ? &stack->network->entry : NULL};
     int reason = program_supervisor_start(&config, &stack->supervisor);
     stack->runs = reason == 0;
     return reason;

@@ -35,6 +35,7 @@ struct stack {
     /* copy.c */
     bool external, runs, has_answered;
     struct program_supervisor supervisor;
+    struct network *network; /* NULL: it runs in ours */
     int port_claim;
     char *log;
     off_t log_from;
@@ -53,6 +54,7 @@ struct stacks_config {
     /* `line` is for the user, and may have several lines. NULL: only a state has changed. */
     void (*changed)(void *context, const char *line);
     void *context;
+    struct network *networks; /* of a sandbox, by the index of the Region; may be NULL */
 };
 
 /* Opens the switch's port and sets cluster->stacks, if the cluster has a service. */

@@ -376,12 +376,17 @@ static void on_line(void *context, struct bytes line)
     json_each(region, json_object_get(screen, "regions"))
         json_object_set(endpoints, json_get_text(region, "name"),
                         json_object_get(region, "endpoint"));
+    const json_t *sandbox = json_object_get(screen, "sandbox");
+    if (config->sandbox)
+        program_confine(&job->program, (pid_t)json_get_integer(sandbox, "pid"),
+                        json_get_text_or(sandbox, "directory", ""));
     exec_environment(&(struct exec_cluster){.door = json_get_text(screen, "endpoint"),
                                             .control = control,
                                             .regions = buf_text(&regions),
                                             .ca_file = json_get_text(tls, "ca_file"),
                                             .service = json_get_text(screen, "service_url"),
                                             .endpoints = endpoints,
+                                            .sandbox = job->program.sandbox,
                                             .seed = config->seed,
                                             .tls = tls != NULL,
                                             .explores = true},

@@ -102,7 +102,16 @@ void program_close(struct program *program)
     check(!program->runs);
     file_close(&program->fd);
     buf_deinit(&program->output);
+    free(program->sandbox);
     uv_close((uv_handle_t *)&program->child, NULL);
+}
+
+void program_confine(struct program *program, pid_t holder, const char *directory)
+{
+    size_t size = strlen(directory) + 1;
+    program->sandbox = xmalloc(sizeof(*program->sandbox) + size);
+    *program->sandbox =
+        (struct network_entry){holder, memcpy(program->sandbox + 1, directory, size)};
 }
 
 bool program_start(struct program *program, char *const *argv, char *const *environment,
@@ -112,7 +121,8 @@ bool program_start(struct program *program, char *const *argv, char *const *envi
     if (program->fd < 0)
         program->fd = memfd_create("output", MFD_CLOEXEC);
     const struct program_supervisor_config config = {argv, environment, program->fd,
-                                                     .output_max = PROGRAM_HEAD_BYTES};
+                                                     .output_max = PROGRAM_HEAD_BYTES,
+                                                     .network = program->sandbox};
     int reason = program->fd < 0 ? errno : program_supervisor_start(&config, &program->supervisor);
     program->runs = reason == 0;
     program->newest = program->output.len;

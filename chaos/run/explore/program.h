@@ -7,6 +7,7 @@
 
 #include <stdio.h>
 
+#include "chaos/base/os/network.h"
 #include "chaos/base/os/program_supervisor.h"
 #include "net/loop.h"
 
@@ -14,6 +15,7 @@ enum { PROGRAM_HEAD_BYTES = 256 << 10 }; /* of each program's output; the superv
 
 struct program {
     struct program_supervisor supervisor;
+    struct network_entry *sandbox; /* owned; may be NULL */
     uv_signal_t child;
     bool runs;
     int fd;            /* a file in memory, into which the supervisor writes */
@@ -31,6 +33,8 @@ void program_init(struct program *program, struct loop *loop, FILE *echo,
                   void (*ended)(struct program *program, int code));
 /* No program runs. The memory must last until loop_deinit. */
 void program_close(struct program *program);
+/* Makes all later programs run in this network. Copies the directory. */
+void program_confine(struct program *program, pid_t holder, const char *directory);
 /* False: `error` says why. */
 bool program_start(struct program *program, char *const *argv, char *const *environment,
                    struct buf *error);

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The holder is a fork of us that does not exec, so it neither allocates nor uses stdio. Each
+ * program makes its own mount namespace, because joining one would change its root and its working
+ * directory. */
+
+#include "chaos/base/os/network.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <limits.h>
+#include <net/if.h>
+#include <sched.h>
+#include <signal.h>
+#include <stdio.h>
+#include <sys/ioctl.h>
+#include <sys/mount.h>
+#include <sys/syscall.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "chaos/base/text/file.h"
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/list.h"
+
+enum { SOCKET_TABLE_BYTES_MAX = 64 << 10 }; /* Linux lists the listeners first */
+
+struct request {
+    int family, type;
+};
+
+struct response { /* an errno, or 0 and perhaps a descriptor */
+    int error;
+    struct iovec data;
+    struct msghdr message;
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
+};
+
+static void response_init(struct response *response)
+{
+    *response = (struct response){.data = {&response->error, sizeof(response->error)},
+                                  .message = {.msg_iov = &response->data,
+                                              .msg_iovlen = 1,
+                                              .msg_control = response->control,
+                                              .msg_controllen = sizeof(response->control)}};
+}
+
+/* ---- Entering ---- */
+
+/* Mounts the directory's file of the same name over `target`. A machine without that file needs no
+ * cover, because the C library's default is to ask 127.0.0.1. */
+static bool cover(const char *directory, const char *target)
+{
+    char source[PATH_MAX + NAME_MAX];
+    const char *name = strrchr(target, '/');
+    memcpy(mempcpy(source, directory, strnlen(directory, PATH_MAX)), name, strlen(name) + 1);
+    return access(target, F_OK) != 0 || mount(source, target, "none", MS_BIND, NULL) == 0;
+}
+
+/* Covers the resolver's files, and hides nscd, which would look names up outside. MS_SLAVE keeps
+ * these mounts from spreading to the machine. */
+static bool make_mounts(const char *directory)
+{
+    return unshare(CLONE_NEWNS) == 0 && mount("none", "/", "none", MS_REC | MS_SLAVE, NULL) == 0 &&
+           cover(directory, "/etc/" NETWORK_RESOLV_FILE) &&
+           cover(directory, "/etc/" NETWORK_NSSWITCH_FILE) &&
+           (mount("none", "/var/run/nscd", "tmpfs", MS_RDONLY, NULL) == 0 || errno == ENOENT);
+}
+
+/* EINVAL means that the holder is in our own user namespace. */
+bool network_enter(const struct network_entry *entry)
+{
+    int holder cleanup(file_close) = (int)syscall(SYS_pidfd_open, entry->holder, 0);
+    return holder >= 0 && (setns(holder, CLONE_NEWUSER) == 0 || errno == EINVAL) &&
+           setns(holder, CLONE_NEWNET) == 0 && make_mounts(entry->directory);
+}
+
+/* ---- The holder ---- */
+
+static bool write_setting(const char *path, const char *text)
+{
+    int fd cleanup(file_close) = open(path, O_WRONLY);
+    return fd >= 0 && file_write_all(fd, text, strlen(text));
+}
+
+/* Makes a user namespace only if it must. In one, root would lose its rights to others' files. */
+static bool make_network(const char *uid_map, const char *gid_map)
+{
+    return unshare(CLONE_NEWNET) == 0 || (unshare(CLONE_NEWUSER | CLONE_NEWNET) == 0 &&
+                                          write_setting("/proc/self/setgroups", "deny") &&
+                                          write_setting("/proc/self/uid_map", uid_map) &&
+                                          write_setting("/proc/self/gid_map", gid_map));
+}
+
+static bool start_loopback(void)
+{
+    struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+    int fd cleanup(file_close) = socket(AF_INET, SOCK_DGRAM, 0);
+    return fd >= 0 && ioctl(fd, SIOCSIFFLAGS, &loopback) == 0;
+}
+
+/* Sends the socket, or errno if there is none. */
+static void respond(int fd)
+{
+    struct response response;
+    response_init(&response);
+    struct cmsghdr *header = CMSG_FIRSTHDR(&response.message);
+    *header = (struct cmsghdr){
+        .cmsg_len = CMSG_LEN(sizeof(fd)), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS};
+    memcpy(CMSG_DATA(header), &fd, sizeof(fd));
+    if (fd < 0) {
+        response.error = errno;
+        response.message.msg_controllen = 0;
+    }
+    if (sendmsg(STDIN_FILENO, &response.message, MSG_NOSIGNAL) < 0)
+        _exit(1);
+    file_close(&fd);
+}
+
+/* Sets the network up, and serves requests until the channel closes. It enters once as a program
+ * would, so that a refusal comes before any program starts. */
+_Noreturn static void hold(int channel, const char *directory, const char *uid_map,
+                           const char *gid_map)
+{
+    struct request request;
+    setsid();
+    dup2(channel, STDIN_FILENO);
+    close_range(STDIN_FILENO + 1, ~0u, 0);
+    bool ready = make_network(uid_map, gid_map) && start_loopback() &&
+                 network_enter(&(struct network_entry){getpid(), directory});
+    int refusal = errno;
+    while (read(STDIN_FILENO, &request, sizeof(request)) == (ssize_t)sizeof(request)) {
+        errno = refusal;
+        respond(ready ? socket(request.family, request.type, 0) : -1);
+    }
+    _exit(0);
+}
+
+/* ---- Our side ---- */
+
+/* Returns a new socket or a negative errno. It waits for the holder, which only makes one call. */
+static int fetch_socket(const struct network *network, int family, int type)
+{
+    const struct request request = {family, type};
+    struct response response;
+    int fd;
+    response_init(&response);
+    if (send(network->channel, &request, sizeof(request), MSG_NOSIGNAL) < 0 ||
+        TEMP_FAILURE_RETRY(recvmsg(network->channel, &response.message, MSG_CMSG_CLOEXEC)) <= 0)
+        return -ENETDOWN;
+    struct cmsghdr *header = CMSG_FIRSTHDR(&response.message);
+    if (header == NULL)
+        return response.error != 0 ? -response.error : -EMFILE;
+    memcpy(&fd, CMSG_DATA(header), sizeof(fd));
+    return fd;
+}
+
+static int open_socket(struct socket_source *source, const struct sockaddr *to)
+{
+    return fetch_socket(container_of(source, struct network, sockets), to->sa_family, SOCK_STREAM);
+}
+
+int network_open(struct network *network, const char *directory)
+{
+    char *uid_map cleanup(text_release) = text_new("%u %u 1", geteuid(), geteuid());
+    char *gid_map cleanup(text_release) = text_new("%u %u 1", getegid(), getegid());
+    int channel[2];
+    sigset_t all, before;
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, channel) != 0)
+        return -errno;
+    sigfillset(&all); /* our handlers must never run in the holder */
+    sigprocmask(SIG_SETMASK, &all, &before);
+    pid_t holder = _Fork();
+    if (holder == 0) {
+        close(channel[0]);
+        hold(channel[1], directory, uid_map, gid_map);
+    }
+    sigprocmask(SIG_SETMASK, &before, NULL);
+    file_close(&channel[1]);
+    if (holder < 0) {
+        file_close(&channel[0]);
+        return -errno;
+    }
+    *network = (struct network){{holder, directory}, {open_socket}, channel[0]};
+    int trial cleanup(file_close) = fetch_socket(network, AF_INET, SOCK_STREAM);
+    if (trial >= 0)
+        return 0;
+    network_close(network);
+    return trial;
+}
+
+void network_close(struct network *network)
+{
+    if (network->entry.holder == 0)
+        return;
+    close(network->channel);
+    kill(network->entry.holder, SIGKILL);
+    waitpid(network->entry.holder, NULL, 0);
+    *network = (struct network){0};
+}
+
+int network_bind(struct network *network, int type, const struct address *address)
+{
+    struct sockaddr_storage at;
+    if (!address_numeric(address, &at))
+        return -EADDRNOTAVAIL;
+    int fd = fetch_socket(network, at.ss_family, type), on = 1;
+    if (fd < 0 || (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)) == 0 &&
+                   bind(fd, (const struct sockaddr *)&at, sizeof(at)) == 0))
+        return fd;
+    file_close(&fd);
+    return -errno;
+}
+
+/* Looks for a socket with this port whose remote address and port are zero. */
+bool network_has_listener(const struct network *network, uint16_t port)
+{
+    for (int ipv6 = 0; ipv6 <= 1; ipv6++) {
+        struct buf table cleanup(buf_deinit) = {0};
+        char path[64], row[64];
+        snprintf(path, sizeof(path), "/proc/%d/net/tcp%s", network->entry.holder, ipv6 ? "6" : "");
+        snprintf(row, sizeof(row), ":%04X %0*d:0000 ", port, ipv6 ? 32 : 8, 0);
+        if (file_read(path, SOCKET_TABLE_BYTES_MAX, &table) &&
+            strstr(buf_text(&table), row) != NULL)
+            return true;
+    }
+    return false;
+}

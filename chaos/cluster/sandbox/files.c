@@ -1,0 +1,49 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes DATA/sandbox: the resolver's settings, and the CA in the forms that clients read. */
+
+#include <errno.h>
+
+#include "chaos/base/os/paths.h"
+#include "chaos/base/text/file.h"
+#include "chaos/cluster/sandbox/sandbox_internal.h"
+#include "chaos/workload/exec.h"
+#include "conflict/base/alloc.h"
+
+enum { NSSWITCH_BYTES_MAX = 64 << 10 };
+
+/* Keeps the machine's sources of users and groups. Its sources of hosts may ask a daemon outside.
+ */
+static void make_nsswitch(struct buf *to)
+{
+    struct buf own cleanup(buf_deinit) = {0};
+    (void)file_read("/etc/" NETWORK_NSSWITCH_FILE, NSSWITCH_BYTES_MAX, &own);
+    for (char *line, *rest = (char *)buf_text(&own); (line = strsep(&rest, "\n")) != NULL;)
+        if (!bytes_starts_with(bytes_text(line + strspn(line, " \t")), bytes_literal("hosts")))
+            buf_printf(to, "%s\n", line);
+    buf_append_text(to, "hosts: files dns\n");
+}
+
+static bool save(const struct sandbox *sandbox, const char *name, struct bytes content,
+                 struct buf *error)
+{
+    char *path cleanup(text_release) = text_new("%s/%s", sandbox->directory, name);
+    return file_write(path, content) ||
+           text_fail(error, "%s can't be written: %s", path, strerror(errno));
+}
+
+bool sandbox_write_files(struct sandbox *sandbox, struct buf *error)
+{
+    static const char resolv[] = "nameserver " SANDBOX_RESOLVER_HOST "\nsearch .\n";
+    const struct certificate *authority = &sandbox->cluster->tls.issuer->authority;
+    struct buf nsswitch cleanup(buf_deinit) = {0}, store cleanup(buf_deinit) = {0};
+    char *path cleanup(text_release) = text_new("%s/sandbox", sandbox->cluster->data);
+    sandbox->directory = paths_make(path, 0755) ? realpath(path, NULL) : NULL;
+    if (sandbox->directory == NULL)
+        return text_fail(error, "directory %s can't be made: %s", path, strerror(errno));
+    make_nsswitch(&nsswitch);
+    certificate_encode_trust_store(authority, &store);
+    return save(sandbox, NETWORK_RESOLV_FILE, bytes_text(resolv), error) &&
+           save(sandbox, NETWORK_NSSWITCH_FILE, buf_view(&nsswitch), error) &&
+           save(sandbox, EXEC_TRUST_STORE_FILE, buf_view(&store), error) &&
+           certificate_save(authority, sandbox->directory, EXEC_CA_FILE, NULL, error);
+}

@@ -1,0 +1,216 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""--sandbox, as an ordinary user: what a program can reach, what reports say, and what is left afterwards."""
+
+import contextlib
+import http.client
+import json
+import os
+import shlex
+import shutil
+import socket
+import sys
+import unittest
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, EUROPE, JAPAN, ROOT, USA, Client, authorization, main, wait_until
+from lib.sandbox import Workplace, guarded, ordinary_user
+
+PROGRAMS = Path(ROOT, "tests/live/programs/sandbox")
+CLUSTER = {"regions": [USA, EUROPE], "durability": "os", "tables": ["tables.yaml"]}
+HOMES = {"orders": {"rules": [USA], "settle": "1s"}}
+SERVICE = shlex.join(guarded(sys.executable, "service.py"))
+UP = ("up", "--json", "--port", "0", "--control", "127.0.0.1:0", "--switch", "0", "--config", "cluster.yaml")
+DRILL = ("drill", "--cluster", "cluster.yaml", "--lose", USA, "--before", "1s", "--for", "2s", "--after", "2s",
+         "--out", "out")
+HOST = f"dynamodb.{USA}.amazonaws.com"
+
+
+def port_of(address):
+    return int(address.rpartition(":")[2])
+
+
+def post(address, path, body, headers=None):
+    with contextlib.closing(http.client.HTTPConnection("127.0.0.1", port_of(address), timeout=DEADLINE)) as connection:
+        connection.request("POST", path, body, headers or {})
+        return json.load(connection.getresponse())
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.place = Workplace(self)
+        self.folder = self.place.folder
+        for path in *PROGRAMS.iterdir(), Path(ROOT, "chaos/run/example/stacks/tables.yaml"):
+            self.place.add(path)
+        (self.folder / "cluster.yaml").write_text(json.dumps({**CLUSTER, "homes": HOMES}))
+
+    def up(self, *options, **more):
+        self.process = self.place.start(*UP, "--sandbox", "--service", SERVICE, *options, **more)
+        lines = []
+        while (line := self.process.stdout.readline()) not in ("ready\n", ""):
+            lines.append(line)
+        self.assertTrue(line, lines)
+        self.screen = json.loads(lines[-1])
+
+    def inside(self, expression):
+        return post(self.screen["service_url"], "/", expression)
+
+    def command(self, *words, codes=(0,)):
+        code, output = self.place.run(*words, "--control", self.screen["control"])
+        self.assertIn(code, codes, output)
+        return output
+
+    def report(self):
+        return json.loads(self.command("report", "--json", codes=(0, 3)))
+
+    def write_scenario(self, program, *phases, **more):
+        (self.folder / "run.yaml").write_text(json.dumps(
+            {"name": "run", "cluster": CLUSTER, "workload": {"exec": program},
+             "phases": [{"name": f"phase-{i}", **phase} for i, phase in enumerate(phases)], **more}))
+
+    def listen(self):
+        server = self.enterContext(socket.create_server(("127.0.0.1", 0)))
+        server.settimeout(DEADLINE)
+        return server, server.getsockname()[1]
+
+
+class Network(Case):
+    def test_the_names_of_aws_lead_to_the_cluster(self):
+        self.up()
+        names = [HOST, f"dynamodb-fips.{USA}.api.aws", f"000000000000.ddb.{USA}.amazonaws.com",
+                 f"Streams.DynamoDB.{USA}.amazonaws.com"]
+        others = [f"kms.{USA}.amazonaws.com", f"a1.route53-recovery-cluster.{EUROPE}.amazonaws.com",
+                  "sts.amazonaws.com"]
+        on_demand = [f"dynamodb.{JAPAN}.amazonaws.com"]
+        addresses = [set(self.inside(f"list(map(socket.gethostbyname, {group}))"))
+                     for group in (names, others, on_demand)]
+        self.assertEqual([len(group) for group in (*addresses, set.union(*addresses))], [1, 1, 1, 3])
+        for name in names + others + on_demand:
+            self.assertEqual(self.inside(f"get('https://{name}'), get('http://{name}')"), [200, 200], name)
+        self.assertIn(JAPAN, self.command("status"))
+
+    def test_only_tidemark_and_allowed_ports_can_be_reached(self):
+        (allowed, allowed_port), (_, other_port) = self.listen(), self.listen()
+        self.up("--allow-port", allowed_port, "--dax", USA)
+        self.command("reset")
+        self.assertEqual(self.inside(f"connect('127.0.0.1', {other_port})"), "ConnectionRefusedError")
+        self.assertEqual(self.inside(f"socket.create_connection(('localhost', {allowed_port})).send(b'x')"), 1)
+        self.assertEqual(self.enterContext(allowed.accept()[0]).recv(1), b"x")
+        for variable, path in ("ENDPOINT", ""), ("ENDPOINT_EU_WEST_1", ""), ("CONTROL", "/v1/health"):
+            self.assertEqual(self.inside(f"get(os.environ['TIDEMARK_{variable}'] + '{path}')"), 200)
+        self.assertEqual(self.inside("json.load(urllib.request.urlopen(os.environ['TIDEMARK_SERVICE_URL'], b'7'))"), 7)
+        self.assertIs(self.inside(f"connect('127.0.0.1', {port_of(self.screen['dax'][0]['url'])})"), True)
+
+    def test_a_trigger_calls_a_function_inside(self):
+        _, port = self.listen()  # the same port outside, which never responds
+        self.up("--function", f"audit=http://127.0.0.1:{port}/function")
+        self.assertIsNone(self.inside(f"serve({port})"))
+        with contextlib.closing(Client(USA, port_of(self.screen["endpoint"]))) as client:
+            stream = client.call("DescribeTable", TableName="orders")["Table"]["LatestStreamArn"]
+        mapping = {"FunctionName": "audit", "EventSourceArn": stream, "StartingPosition": "TRIM_HORIZON"}
+        self.assertIn("UUID", post(self.screen["endpoint"], "/2015-03-31/event-source-mappings", json.dumps(mapping),
+                                   {"Authorization": authorization(USA).replace("dynamodb", "lambda")}))
+        self.inside(f"put('{USA}', 'us#1')")
+        wait_until("the function is called", lambda: "us#1" in json.dumps(self.inside("INVOKED")))
+
+    def test_the_program_keeps_its_user_and_gets_no_endpoint(self):
+        nowhere = "http://127.0.0.1:1"
+        self.up(env={"https_proxy": nowhere, "AWS_ENDPOINT_URL_DYNAMODB": nowhere, "AWS_ENDPOINT_URL_SQS": nowhere,
+                     "JAVA_TOOL_OPTIONS": "-Xmx1g"})
+        user, directory, variables = self.inside("os.getuid(), os.getcwd(), dict(os.environ)")
+        self.assertEqual((user, Path(directory)), (ordinary_user().get("user", os.getuid()), self.folder.resolve()))
+        self.assertEqual([name for name in variables if name.startswith(("AWS_ENDPOINT", "https_"))],
+                         ["AWS_ENDPOINT_URL_SQS"])
+        self.assertEqual(variables["AWS_EC2_METADATA_DISABLED"], "true")
+        self.assertRegex(variables["JAVA_TOOL_OPTIONS"], "^-Xmx1g .*trustStore=")
+
+    def test_a_kill_leaves_nothing_and_the_machine_is_unchanged(self):
+        def machine():
+            paths = map(Path, ("/etc/resolv.conf", "/etc/nsswitch.conf", "/etc/ssl/certs/ca-certificates.crt"))
+            return [path.read_bytes() for path in paths if path.exists()]
+
+        def processes(part):
+            """Reads this part of each process that works in our folder."""
+            found = []
+            for process in Path("/proc").glob("[0-9]*"):
+                with contextlib.suppress(OSError):
+                    if (process / "cwd").readlink() == self.folder.resolve():
+                        found.append((process / part).read_text())
+            return found
+
+        before = machine()
+        self.up()
+        self.assertGreaterEqual(sum(self.folder.name in mounts for mounts in processes("mountinfo")), 5)
+        self.assertEqual(machine(), before)
+        self.process.kill()
+        wait_until("no process is left", lambda: not processes("cmdline"))
+        self.assertNotIn(self.folder.name, Path("/proc/self/mountinfo").read_text())
+        self.assertEqual(machine(), before)
+
+    def test_no_program_runs_where_namespaces_are_forbidden(self):
+        # The limits are those of the test's own user namespace, so the machine's stay as they are.
+        wrapper = ["unshare", "--user", "--map-root-user", "sh", "-ec",
+                   'for kind in user net; do echo 0 >/proc/sys/user/max_${kind}_namespaces; done; exec "$@"', "sh"]
+        if self.place.run("--version", wrapper=wrapper)[0] != 0:
+            self.skipTest("a user namespace cannot set its own limits here")
+        self.write_scenario("touch ran", {"for": "1s"}, cluster={**CLUSTER, "sandbox": False})
+        for words in ((*DRILL, "--sandbox", "--", "touch", "ran"), ("explore", "--sandbox", "--", "touch", "ran"),
+                      (*UP, "--sandbox", "--service", "touch ran"), ("chaos", "run", "run.yaml", "--sandbox")):
+            code, output = self.place.run(*words, wrapper=wrapper)
+            self.assertIn(code, (1, 2), output)
+            self.assertRegex(" ".join(output.split()), "Docker.*seccomp=.*Ubuntu.*apparmor_restrict.*GitHub Actions")
+            self.assertFalse((self.folder / "ran").exists())
+
+    def test_wrong_options_are_refused(self):
+        self.write_scenario("true", {"for": "1s"})
+        for options, reason in ((["--allow-port", "5432"], "add --sandbox"),
+                                (["--sandbox", "--allow-port", "65536"], "from 1 to 65535"),
+                                (["--sandbox", *(f"--allow-port={5000 + i}" for i in range(65))], "expected")):
+            for words in ((*UP, "--service", "true", *options), (*DRILL, *options, "--", "true"),
+                          ("chaos", "run", "run.yaml", *options)):
+                code, output = self.place.run(*words)
+                self.assertEqual(code, 2, output)
+                self.assertIn(reason, output)
+
+
+class Programs(Case):
+    def test_boto3_passes_a_drill(self):
+        code, output = self.place.run(*DRILL, "--sandbox", "--", *guarded(sys.executable, "writer.py", "fixed"))
+        self.assertEqual(code, 0, output)
+        self.assertRegex((self.folder / "out/exec.log").read_text(), "EndpointConnectionError.*refused")
+
+    @unittest.skipUnless(os.path.exists("/usr/bin/aws"), "the AWS CLI is not installed")
+    def test_the_cli_passes_a_drill(self):
+        script = f"""put() {{ /usr/bin/aws dynamodb put-item --table-name orders --item "$item" --region $1; }}
+            while :; do n=$((n + 1)); item='{{"id": {{"S": "us#'$n'"}}}}'; put {USA} || put {EUROPE}; done"""
+        code, output = self.place.run(*DRILL, "--for", "25s", "--strays", "1", "--sandbox", "--",
+                                      *guarded("sh", "-c", script), env={"AWS_MAX_ATTEMPTS": "1"})
+        self.assertEqual(code, 0, output)
+        self.assertIn(f'Could not connect to the endpoint URL: "https://{HOST}',
+                      (self.folder / "out/exec.log").read_text())
+
+    @unittest.skipUnless(shutil.which("javac"), "Java is not installed")
+    def test_a_step_in_java_trusts_the_ca_under_any_path(self):
+        (self.folder / "Get.java").write_text("class Get { public static void main(String[] urls) throws Exception {"
+                                              "new java.net.URL(urls[0]).openStream().transferTo(System.out); } }")
+        self.write_scenario("sleep 600", {"run": guarded("java", "Get.java", f"https://dynamodb.{USA}.api.aws/")})
+        out = """it's "a" run"""
+        _, output = self.place.run("chaos", "run", "run.yaml", "--sandbox", "--out", out)
+        self.assertIn("healthy", (self.folder / out / "step-1.log").read_text(), output)
+
+    def test_a_search_finds_a_repeated_write(self):
+        program = """if True:
+            import boto3
+            table = boto3.resource("dynamodb").Table("orders")
+            assert table.update_item(Key={"id": "us#1"}, AttributeUpdates={"n": {"Action": "ADD", "Value": 1}},
+                                     ReturnValues="ALL_NEW")["Attributes"]["n"] == 1, "counted twice"
+        """
+        code, output = self.place.run("explore", "--sandbox", "--config", "cluster.yaml", "--faults", "lost-answer",
+                                      "--", *guarded(sys.executable, "-c", program))
+        self.assertEqual(code, 1, output)
+        self.assertIn("counted twice", output)
+
+
+if __name__ == "__main__":
+    main()

@@ -5,6 +5,7 @@
 
 #include "chaos/base/os/option.h"
 #include "chaos/base/text/table_name.h"
+#include "chaos/base/text/text.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/cli/up.h"
 #include "conflict/base/alloc.h"

@@ -320,6 +320,7 @@ static void close_all(struct run *run)
     load_free(run->table_load);
     stacks_close(run->cluster.stacks);
     aws_close(&run->cluster);
+    sandbox_report(run->cluster.sandbox, &run->evidence, run->ticked_ns);
     sandbox_close(run->cluster.sandbox);
     if (run->workload != NULL)
         workload_free(run->workload);

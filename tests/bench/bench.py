@@ -28,6 +28,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `demand` (on_demand.py) times the start of a Region on demand, and reads the memory of idle Regions.
 `reset` (reset.py) times `tidemark reset` beside a fresh `up`.
 `start` (start.py) compares the start and the idle memory of a default cluster with those of `--beside`.
+`sandbox` (start.py) times the start of a service with and without `--sandbox`.
 `explore` (search.py) times the runs of a search beside the program alone.
 `narrowing` (search.py) times the search of a suite with three bugs, beside the suite alone.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
@@ -384,6 +385,9 @@ class Bench:
         return store.after_an_hour(self.options.minutes, self.options.wait_for, self.options.runs or STORE_TURNS,
                                    self.options.seconds)
 
+    def sandbox(self) -> list[Verdict]:
+        return start.sandbox(self.options.runs or TURNS)
+
     def start(self) -> list[Verdict]:
         return start.start(self.options.beside, self.options.runs or TURNS)
 
@@ -425,7 +429,7 @@ COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "narrowing", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves",
          "start", "links", "realistic", "neighbours", "unused", "failover", "elections", "retries", "queue",
-         *COST_PARTS, "bulk", "reclaim", "instructions", "game-day")
+         *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day")
 
 
 def read_options() -> argparse.Namespace:

@@ -5,8 +5,10 @@ Memory is the proportional set size of all its processes, so a page that Regions
 from a copy of its own, because other clusters on the machine would share its pages too."""
 
 import re
+import shlex
 import shutil
 import statistics
+import sys
 import tempfile
 import time
 from pathlib import Path
@@ -40,6 +42,23 @@ class Build:
             if idles:
                 time.sleep(IDLE_SECONDS)
                 self.idle_mb.append(sum(map(megabytes, (cluster.process.pid, *map(cluster.pid, REGIONS)))))
+
+
+def sandbox(runs: int) -> list[Verdict]:
+    """Times `up --service` with and without --sandbox, which makes four networks. The service sends no request."""
+    listen = ("import os, signal, socket;"
+              "s = socket.create_server(('127.0.0.1', int(os.environ['PORT']))); signal.pause()")
+    service = ("--switch", "0", "--service", shlex.join([sys.executable, "-S", "-c", listen]))
+    times: dict[bool, list[float]] = {False: [], True: []}
+    for turn in range(runs * STARTS):
+        for inside in (False, True) if turn % 2 else (True, False):
+            cluster = DiskCluster(REGIONS, "fsync")
+            cluster.options += (*service, "--sandbox") if inside else service
+            with cluster:
+                times[inside].append(cluster.seconds_to_ready * 1000)
+    plain, confined = statistics.median(times[False]), statistics.median(times[True])
+    print(f"ready after {plain:.0f} ms, and {confined:.0f} ms with --sandbox: {confined / plain:.2f} times as long")
+    return show([Verdict("sandbox, ms more", statistics.median(b - a for a, b in zip(*times.values())), -100)])
 
 
 def start(beside: str, runs: int) -> list[Verdict]:

@@ -41,6 +41,8 @@ static void call_end(struct door_call *call)
         door_try_end(call->attempt);
     if (call->degraded != NULL)
         door_degrade_end(call);
+    if (call->crossing != NULL)
+        door_crossing_end(call);
     call->door->call_count--;
     call_set_held(call, false);
     forget_half_closed(call);
@@ -127,6 +129,8 @@ static enum faults_verdict meet_rules(struct door_call *call, const struct http_
         verdict = FAULTS_HOLD; /* a cache stands still with its Region */
     if (verdict == FAULTS_PASS && call->degraded != NULL)
         verdict = answer != NULL ? door_degrade_response(call, answer) : door_degrade_request(call);
+    if (verdict == FAULTS_PASS && call->crossing != NULL)
+        verdict = door_crossing_meet(call, answer != NULL);
     if (verdict != FAULTS_HOLD)
         return verdict;
     if (door->held_count == HELD_MAX || door->held_bytes + bytes > HELD_BYTES_MAX ||
@@ -270,6 +274,8 @@ static void on_request(void *context, struct exchange *exchange)
     door_record_begin(&door->recorder, exchange, region->id, region->index, &call->record);
     if (guest != NULL)
         door_guest_begin(guest, call);
+    else if (door->route.cluster->sandbox != NULL)
+        door_crossing_begin(call);
     if (region_is_arriving(region))
         await_arrival(call);
     else
@@ -354,6 +360,7 @@ void door_suspend(struct door *door)
     }
     door_degrade_clear(door);
     door_faults_reset(door);
+    memset(door->calls_between, 0, sizeof(door->calls_between));
     if (door->recorder.writer != NULL)
         journal_writer_restart(door->recorder.writer);
 }

@@ -11,6 +11,7 @@
  * A try can wait in each stage. It can end in each too, because its client may leave. */
 
 #include "chaos/base/os/backlog.h"
+#include "chaos/cluster/door/door_crossing.h"
 #include "chaos/cluster/door/door_degrade.h"
 #include "chaos/cluster/door/door_faults.h"
 #include "chaos/cluster/door/door_guest.h"
@@ -93,6 +94,7 @@ struct door {
     struct door_regions *regions;
     door_observer *observer;
     bool observes_data;
+    struct door_calls calls_between[CLUSTER_MAX][CLUSTER_MAX]; /* by the Regions' indexes */
 };
 
 struct door_call {
@@ -111,6 +113,7 @@ struct door_call {
     struct list half_closed; /* in the door's list, or empty */
     struct held_answer *answer;
     struct degraded_call *degraded; /* NULL: no rule of door_degrade.h has hit it */
+    struct crossing *crossing;      /* NULL unless it comes from another Region */
     struct door_record record;
     struct door_try *attempt; /* NULL unless faults.active when it came */
     enum op_strike strike;    /* to ask the Region for */
@@ -171,6 +174,14 @@ bool door_endpoints_open(struct door *door, struct buf *error);
 void door_endpoints_close(struct door *door);
 /* The rules for the Region's clients have changed. */
 void door_endpoints_update(struct door *door, const struct region_process *region);
+
+/* ---- door_crossing.c ---- */
+
+/* Counts the call of an instance, and sets call->crossing if it comes from another Region. */
+void door_crossing_begin(struct door_call *call);
+/* Returns what the link does now to the request or the response. It ends its own holds. */
+enum faults_verdict door_crossing_meet(struct door_call *call, bool response);
+void door_crossing_end(struct door_call *call);
 
 /* ---- door_share.c ---- */
 

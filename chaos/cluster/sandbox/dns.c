@@ -10,7 +10,7 @@
 
 #include <ctype.h>
 
-#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
 
 enum { HEADER_BYTES = 12, LABEL_MAX = 63, CLASS_INTERNET = 1 };
 enum {

@@ -15,19 +15,22 @@
 struct resolver {
     uv_udp_t handle; /* first, so that freeing it frees all */
     struct sandbox *sandbox;
+    uint32_t network;
     char message[DNS_MESSAGE_MAX];
 };
 
 /* Finds DynamoDB's address, and starts the Region if the cluster lacks it. A Region that cannot be
  * started gets the shared address, where the front door's refusal says why. */
-static uint32_t find_dynamodb(struct sandbox *sandbox, uint16_t id)
+static uint32_t find_dynamodb(const struct resolver *resolver, uint16_t id)
 {
+    struct sandbox *sandbox = resolver->sandbox;
     struct buf refusal cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
     const struct region_process *region = cluster_add_region(sandbox->cluster, id, &refusal);
     if (region == NULL || region->witness)
         return SANDBOX_SERVICES_IP;
     if (!sandbox_add_regions(sandbox, &error))
         fprintf(stderr, "tidemark: %s\n", buf_text(&error));
+    sandbox->lookup_ns[resolver->network][region->index] = uv_hrtime();
     if (door_resolve(sandbox->door, region))
         return (uint32_t)SANDBOX_REGIONS_IP + id;
     sandbox->failed_lookup_ns[region->index] = uv_hrtime();
@@ -51,18 +54,18 @@ static void note_unknown(json_t *names, const char *name)
     json_object_set_new(names, name, json_integer((json_int_t)uv_hrtime()));
 }
 
-static struct dns_result resolve(struct sandbox *sandbox, const struct dns_query *query)
+static struct dns_result resolve(const struct resolver *resolver, const struct dns_query *query)
 {
     struct aws_name name = aws_names_find(query->name);
     if (name.dynamodb)
         return (struct dns_result){
-            true, query->type == DNS_TYPE_A ? find_dynamodb(sandbox, name.region) : 0};
+            true, query->type == DNS_TYPE_A ? find_dynamodb(resolver, name.region) : 0};
     if (name.region != REGION_ID_NONE)
         return (struct dns_result){true, SANDBOX_SERVICES_IP};
     if (is_local(query->name))
         return (struct dns_result){true, INADDR_LOOPBACK};
     if (query->type != DNS_TYPE_PTR)
-        note_unknown(sandbox->unknown_names, query->name);
+        note_unknown(resolver->sandbox->unknown_names, query->name);
     return (struct dns_result){.exists = false};
 }
 
@@ -83,15 +86,15 @@ static void on_query(uv_udp_t *handle, ssize_t len, const uv_buf_t *space,
     if (len <= 0 || !dns_decode(bytes_make(space->base, (size_t)len), &query))
         return;
     loop_refresh_time(resolver->sandbox->cluster->loop);
-    dns_encode(&query, resolve(resolver->sandbox, &query), &response);
+    dns_encode(&query, resolve(resolver, &query), &response);
     const uv_buf_t datagram = uv_buf_init((char *)response.at, (unsigned)response.len);
     (void)uv_udp_try_send(handle, &datagram, 1, client); /* else the client asks again */
 }
 
-uv_udp_t *sandbox_start_resolver(struct sandbox *sandbox, int fd)
+uv_udp_t *sandbox_start_resolver(struct sandbox *sandbox, uint32_t network, int fd)
 {
     struct resolver *resolver = xmalloc(sizeof(*resolver));
-    *resolver = (struct resolver){.handle.data = resolver, .sandbox = sandbox};
+    *resolver = (struct resolver){.handle.data = resolver, .sandbox = sandbox, .network = network};
     check(uv_udp_init(&sandbox->cluster->loop->uv, &resolver->handle) == 0);
     check(uv_udp_open(&resolver->handle, fd) == 0);
     check(uv_udp_recv_start(&resolver->handle, give_space, on_query) == 0);

@@ -199,7 +199,7 @@ static bool open_networks(struct sandbox *sandbox, struct buf *error)
         int fd = network_bind(&sandbox->networks[i], SOCK_DGRAM, &resolver);
         if (!explain(fd, &resolver, error))
             return false;
-        sandbox->resolvers[i] = sandbox_start_resolver(sandbox, fd);
+        sandbox->resolvers[i] = sandbox_start_resolver(sandbox, i, fd);
     }
     return true;
 }

@@ -32,9 +32,7 @@ void sandbox_end_forward(struct sandbox *sandbox, const struct address *address)
 /* Forwards the switch, if the cluster has a service. */
 bool sandbox_forward_switch(struct sandbox *sandbox, struct buf *error);
 
-/* Adds the events from which a report makes its notes on the sandbox. */
+/* Adds the evidence from which a report makes its notes on the sandbox. */
 void sandbox_report(const struct sandbox *sandbox, struct evidence *evidence, uint64_t at_ns);
-/* Forgets the lookups so far. */
-void sandbox_reset(struct sandbox *sandbox);
 
 #endif

@@ -25,7 +25,8 @@ struct sandbox {
     struct proxy_set forwards; /* apart from the cluster's proxies, which users can change */
     struct socket_source sockets;
     json_t *unknown_names; /* the monotonic time of each one's last lookup, oldest first */
-    uint64_t failed_lookup_ns[CLUSTER_MAX]; /* the last, by the index of the Region */
+    uint64_t lookup_ns[SANDBOX_NETWORKS][CLUSTER_MAX]; /* the last of each Region's DynamoDB */
+    uint64_t failed_lookup_ns[CLUSTER_MAX];            /* the last, by the index of the Region */
 };
 
 /* sandbox.c: gives each Region that lacks them its listeners in all networks. */
@@ -33,6 +34,6 @@ bool sandbox_add_regions(struct sandbox *sandbox, struct buf *error);
 /* files.c: sets sandbox->directory, and writes the files that programs need there. */
 bool sandbox_write_files(struct sandbox *sandbox, struct buf *error);
 /* resolver.c: serves DNS on a bound UDP socket, which it takes. Close it with handle_close. */
-uv_udp_t *sandbox_start_resolver(struct sandbox *sandbox, int fd);
+uv_udp_t *sandbox_start_resolver(struct sandbox *sandbox, uint32_t network, int fd);
 
 #endif

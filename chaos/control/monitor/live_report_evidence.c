@@ -6,6 +6,7 @@
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/sandbox/sandbox.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "chaos/cluster/status/status.h"
 #include "chaos/control/monitor/live_report_internal.h"
@@ -360,6 +361,7 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     copy_events(config, evidence);
     note_moves_under_way(config->control->cluster, evidence);
     note_lasting_denials(config->control->cluster, evidence);
+    sandbox_report(config->control->cluster->sandbox, evidence, evidence->ended_ns);
     aws_report(config->control->cluster, evidence, evidence->ended_ns);
     lambda_measure(config->control->cluster, evidence);
     copy_samples(record, evidence);

@@ -87,6 +87,19 @@ struct evidence_event {
  * copy. The text is a clause that says why. */
 #define EVIDENCE_UNREADABLE "unreadable"
 
+/* Kinds of events of a sandbox, all at the end. The text of the second is a host name. */
+#define EVIDENCE_SANDBOX "sandbox"
+#define EVIDENCE_UNKNOWN_NAME "unknown-name"
+#define EVIDENCE_LOOKUP_FAILED "lookup-failed"
+#define EVIDENCE_OUTSIDE_SANDBOX "outside-sandbox"
+
+/* The calls of one instance in a sandbox to DynamoDB in one Region. */
+struct evidence_calls {
+    uint8_t from, to;
+    uint64_t count; /* 0: it has only looked the Region's name up */
+    uint64_t cut;   /* those that the link has failed or held */
+};
+
 /* Why a Region has less than it had. */
 enum evidence_loss_why {
     EVIDENCE_LOSS_WIPED,     /* disk.wipe */
@@ -230,6 +243,8 @@ struct evidence {
     uint32_t event_count, event_cap;
     struct evidence_sample *samples;
     uint32_t sample_count, sample_cap;
+    struct evidence_calls *calls;
+    uint32_t calls_count, calls_cap;
     struct evidence_leader_gap *leader_gaps;
     uint32_t leader_gap_count, leader_gap_cap;
     struct evidence_loss *disk_losses; /* as they were noted */

@@ -151,6 +151,21 @@ NOTE(ASSUMED, FIGURE, "Assumed", "Round trips {round_trips}<, replication lag {l
      "< AWS takes about a second: set `realistic: true`{-unrealistic_scenario}.>")
 NOTE(LAG_OVERFLOW, WARNING, "Assumed", "The backlog of {regions} exceeded log-bytes-max, so it "
      "arrived early, by snapshot.", "Raise that limit, or shorten the lag.")
+NOTE(UNKNOWN_NAMES, WARNING, "Sandbox", "The lookup of {names} failed, because the sandbox has no "
+     "such name[|s].", "Run a stand-in on this machine, and name its port in `--allow-port`.")
+NOTE(NO_LOOKUP_FAILED, CAVEAT, "Untested", "No lookup failed during dns.fail in {regions}. The "
+     "program may have cached the address, as a JVM does for 30 s, or may use a set endpoint.",
+     "Let the fault last longer, or lower the JVM's `networkaddress.cache.ttl`.")
+NOTE(DNS_WITHOUT_SANDBOX, CAVEAT, "Untested", "Without a sandbox, dns.fail in {regions} only "
+     "closed and refused connections.", "Add `--sandbox`, so that lookups fail too.")
+NOTE(OUTSIDE_SANDBOX, WARNING, "Sandbox", "The service in {regions} runs outside the sandbox, so "
+     "its calls to other Regions are not delayed, cut or counted.",
+     "Give `--service` a command in place of the URL.")
+NOTE(CROSS_REGION_CALLS, FIGURE, "Sandbox", "{count} call[|s] in all went from the service in "
+     "{from} to DynamoDB in {to}.< The link failed or held {cut} of them.>")
+NOTE(ONE_REGION_CALLED, CAVEAT, "Sandbox",
+     "The service's instances in {instances} called DynamoDB only in {region}.",
+     "Unless that is intended, let each instance use the Region in its AWS_REGION.")
 NOTE(AWS_SERVICE, FIGURE, "AWS", "{event}")
 NOTE(AWS_TROUBLE, WARNING, "AWS", "{event}")
 NOTE(COMMAND_MET_FAULT, WARNING, "Faults", "{event}")

@@ -115,6 +115,7 @@ void report_summarize(struct outcome *outcome)
     summary_users(&summary);
     summary.topic = "service";
     summary_requests(&summary);
+    summary_sandbox(&summary);
     summary.topic = "accounting";
     summary_accounting(&summary);
     summary_risk(&summary);

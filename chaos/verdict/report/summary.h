@@ -38,6 +38,7 @@ void summary_waits(struct summary *summary, bool struck);
 void summary_untested(struct summary *summary);
 void summary_leader_gaps(struct summary *summary);
 void summary_requests(struct summary *summary);
+void summary_sandbox(struct summary *summary);
 void summary_users(struct summary *summary);
 void summary_accounting(struct summary *summary);
 void summary_risk(struct summary *summary);

@@ -8,6 +8,7 @@ import json
 import os
 import shlex
 import shutil
+import signal
 import socket
 import sys
 import unittest
@@ -19,11 +20,12 @@ from lib.sandbox import Workplace, guarded, ordinary_user
 
 PROGRAMS = Path(ROOT, "tests/live/programs/sandbox")
 CLUSTER = {"regions": [USA, EUROPE], "durability": "os", "tables": ["tables.yaml"]}
-HOMES = {"orders": {"rules": [USA], "settle": "1s"}}
+HOMES = {"orders": {"rules": [USA], "settle": "1m"}}
 SERVICE = shlex.join(guarded(sys.executable, "service.py"))
 UP = ("up", "--json", "--port", "0", "--control", "127.0.0.1:0", "--switch", "0", "--config", "cluster.yaml")
 DRILL = ("drill", "--cluster", "cluster.yaml", "--lose", USA, "--before", "1s", "--for", "2s", "--after", "2s",
          "--out", "out")
+WRITING = {"until": {"writes": 30}}
 HOST = f"dynamodb.{USA}.amazonaws.com"
 
 
@@ -41,7 +43,7 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.place = Workplace(self)
         self.folder = self.place.folder
-        for path in *PROGRAMS.iterdir(), Path(ROOT, "chaos/run/example/stacks/tables.yaml"):
+        for path in *PROGRAMS.glob("*.py"), Path(ROOT, "chaos/run/example/stacks/tables.yaml"):
             self.place.add(path)
         (self.folder / "cluster.yaml").write_text(json.dumps({**CLUSTER, "homes": HOMES}))
 
@@ -52,6 +54,12 @@ class Case(unittest.TestCase):
             lines.append(line)
         self.assertTrue(line, lines)
         self.screen = json.loads(lines[-1])
+        self.addCleanup(self.stop)
+
+    def stop(self):
+        self.process.terminate()
+        output = self.process.communicate(timeout=DEADLINE)[0]
+        self.assertIn(self.process.returncode, (0, -signal.SIGKILL), output)
 
     def inside(self, expression):
         return post(self.screen["service_url"], "/", expression)
@@ -174,7 +182,96 @@ class Network(Case):
                 self.assertIn(reason, output)
 
 
+class Reports(Case):
+    def test_instances_that_all_call_one_region(self):
+        self.up("--routing", "ttl=0s")
+        self.inside(f"put('{USA}', 'near')")
+        notes.none(self.report(), "one_region_called", "cross_region_calls")
+        self.command("route", "off", USA)
+        self.command("fault", "link.delay", f"from={USA}", f"to={EUROPE}", "direction=both", "delay=150ms")
+        self.assertGreaterEqual(self.inside(f"put('{USA}', 'far')"), 0.3)
+        self.command("heal")
+        self.command("fault", "link.blackhole", f"from={USA}", f"to={EUROPE}")
+        self.inside(f"threading.Thread(target=lambda: INVOKED.append(put('{USA}', 'held'))).start()")
+        wait_until("the call is held", lambda: notes.one(self.report(), "cross_region_calls")["cut"] == 1)
+        self.assertEqual(self.inside("INVOKED"), [])
+        self.command("heal")
+        wait_until("the call goes on", lambda: self.inside("INVOKED"))
+        self.command("fault", "link.cut", f"from={USA}", f"to={EUROPE}")
+        self.assertIn(self.inside(f"put('{USA}', 'cut')"), ("RemoteDisconnected", "ConnectionResetError"))
+        report = self.report()
+        notes.one(report, "cross_region_calls", count=3, cut=2, to=USA)
+        notes.one(report, "one_region_called", region=USA, instances=[USA, EUROPE])
+        with contextlib.closing(Client(USA, port_of(self.screen["endpoint"]))) as client:
+            self.assertCountEqual([item["id"]["S"] for item in client.call("Scan", TableName="orders")["Items"]],
+                                  ["near", "far", "held"])
+        self.assertIsInstance(self.inside(f"put('{EUROPE}', 'own')"), float)
+        notes.none(self.report(), "one_region_called")
+        self.command("reset")
+        self.command("route", "off", USA)
+        self.inside(f"put('{USA}', 'far')")
+        notes.one(self.report(), "cross_region_calls", count=1, cut=0)
+
+    def test_a_program_that_gives_up_is_told_of_the_unknown_name(self):
+        program = guarded(sys.executable, "-c", "import socket; socket.gethostbyname('db.test')")
+        code, output = self.place.run(*DRILL, "--sandbox", "--", *program)
+        self.assertEqual(code, 2, output)
+        self.assertEqual(self.place.run("chaos", "recheck", "out", "--out", "again")[0], 2)
+        self.assertIn("db.test", notes.one(notes.of_run(self.folder / "again"), "unknown_names")["names"])
+
+    def test_lookups_that_fail(self):
+        self.up("--service", f"{EUROPE}=http://127.0.0.1:{self.listen()[1]}")
+        unknown = [f"sqs.{USA}.amazonaws.com", "db.test"]
+        for name in unknown:
+            self.assertEqual(self.inside(f"socket.gethostbyname('{name}')"), "gaierror")
+        self.inside(f"put('{USA}', 'a')")
+        cached = self.inside(f"socket.gethostbyname('{HOST}')")
+        self.command("fault", "dns.fail", f"region={USA}")
+        self.assertEqual(self.inside(f"connect('{cached}', 443)"), "ConnectionRefusedError")
+        self.assertIs(self.inside(f"connect('kms.{USA}.amazonaws.com', 443)"), True)
+        notes.one(self.report(), "no_lookup_failed", regions=[USA])
+        self.assertEqual(self.inside(f"put('{USA}', 'b')"), "gaierror")
+        report = self.report()
+        notes.none(report, "no_lookup_failed", "dns_without_sandbox")
+        notes.one(report, "unknown_names", names=unknown)
+        notes.one(report, "outside_sandbox", regions=[EUROPE])
+        self.command("heal")
+        self.assertIsInstance(self.inside(f"put('{USA}', 'b')"), float)
+
+
 class Programs(Case):
+    def test_a_failed_name_needs_a_sandbox(self):
+        self.write_scenario("sleep 600", {"for": "1s", "faults": [{"at": "0s", "do": "dns.fail", "region": USA}]})
+        self.place.run("chaos", "run", "run.yaml", "--out", "out")
+        notes.one(notes.of_run(self.folder / "out"), "dns_without_sandbox", regions=[USA])
+
+    def test_users_see_errors_when_a_service_calls_across_a_cut_link(self):
+        users = f"""if True:
+            import contextlib, itertools, os, time, urllib.request
+            for n in itertools.count():
+                with contextlib.suppress(OSError):
+                    urllib.request.urlopen(os.environ["TIDEMARK_SERVICE_URL"], b"put('{USA}', '%d')" % n).read()
+                time.sleep(0.05)
+        """
+        cut = {"for": "7s", "faults": [{"at": "0s", "for": "6s", "do": "link.cut", "from": USA, "to": EUROPE}]}
+        self.write_scenario(guarded(sys.executable, "-c", users), WRITING, cut,
+                            service={"exec": SERVICE, "policy": "nearest"}, expect={"user_outage": "<=1s"})
+        code, output = self.place.run("chaos", "run", "run.yaml", "--sandbox", "--out", "out")
+        self.assertEqual(code, 4, output)
+        self.assertEqual(self.place.run("chaos", "recheck", "out", "--out", "again")[0], 4)
+        for report in map(notes.of_run, (self.folder / "out", self.folder / "again")):
+            notes.one(report, "one_region_called", region=USA)
+            self.assertGreater(notes.one(report, "cross_region_calls", to=USA)["cut"], 0)
+
+    def test_arc_outlives_the_region_of_its_endpoint(self):
+        self.up("--routing", "ttl=0s")
+        self.command("route", "off", USA)
+        self.command("region", "kill", USA)
+        for region in USA, "us-west-2":
+            url = f"https://a1.route53-recovery-cluster.{region}.amazonaws.com/v1"
+            client = f"__import__('boto3').client('route53-recovery-cluster', '{region}', endpoint_url='{url}')"
+            self.assertEqual(self.inside(f"len({client}.list_routing_controls()['RoutingControls'])"), 2)
+
     def test_boto3_passes_a_drill(self):
         code, output = self.place.run(*DRILL, "--sandbox", "--", *guarded(sys.executable, "writer.py", "fixed"))
         self.assertEqual(code, 0, output)
@@ -184,7 +281,7 @@ class Programs(Case):
     def test_the_cli_passes_a_drill(self):
         script = f"""put() {{ /usr/bin/aws dynamodb put-item --table-name orders --item "$item" --region $1; }}
             while :; do n=$((n + 1)); item='{{"id": {{"S": "us#'$n'"}}}}'; put {USA} || put {EUROPE}; done"""
-        code, output = self.place.run(*DRILL, "--for", "25s", "--strays", "1", "--sandbox", "--",
+        code, output = self.place.run(*DRILL, "--for", "25s", "--sandbox", "--",
                                       *guarded("sh", "-c", script), env={"AWS_MAX_ATTEMPTS": "1"})
         self.assertEqual(code, 0, output)
         self.assertIn(f'Could not connect to the endpoint URL: "https://{HOST}',

@@ -110,6 +110,14 @@ static const struct line_field loss_fields[] = {
     {0},
 };
 
+static const struct line_field calls_fields[] = {
+    {LINE_OF(evidence_calls, from), .type = LINE_REGION, .required = true},
+    {LINE_OF(evidence_calls, to), .type = LINE_REGION, .required = true},
+    {LINE_OF(evidence_calls, count), .type = LINE_U64},
+    {LINE_OF(evidence_calls, cut), .type = LINE_U64},
+    {0},
+};
+
 static const struct line_field leader_gap_fields[] = {
     {LINE_OF(evidence_leader_gap, table), .type = LINE_TEXT, .required = true},
     {LINE_OF(evidence_leader_gap, from_ns), .type = LINE_MOMENT, .required = true},
@@ -269,6 +277,7 @@ union row {
     struct evidence_fault fault;
     struct evidence_event event;
     struct evidence_loss loss;
+    struct evidence_calls calls;
     struct evidence_leader_gap leader_gap;
     struct evidence_peak peak;
     struct incident incident;
@@ -336,6 +345,16 @@ static const char *add_loss(struct saved_reader *reader, const union row *row)
             return "a loss that is above, or kept in the place of one above";
     }
     evidence_lost(evidence, loss.at_ns, loss.region, (enum evidence_loss_why)loss.why, loss.kept);
+    return NULL;
+}
+
+static const char *add_calls(struct saved_reader *reader, const union row *row)
+{
+    struct evidence *evidence = reader->evidence;
+    if (evidence->calls_count == SCENARIO_REGIONS_MAX * SCENARIO_REGIONS_MAX)
+        return too_many;
+    *arena_add(&evidence->arena, evidence->calls, evidence->calls_count, evidence->calls_cap) =
+        row->calls;
     return NULL;
 }
 
@@ -501,6 +520,7 @@ enum kind {
     FAULT,
     EVENT,
     LOSS,
+    CALLS,
     LEADER_GAP,
     PEAK,
     INCIDENT,
@@ -528,6 +548,7 @@ static const struct {
     [FAULT] = {"fault", fault_fields, add_fault},
     [EVENT] = {"event", event_fields, add_event},
     [LOSS] = {"loss", loss_fields, add_loss},
+    [CALLS] = {"instance_calls", calls_fields, add_calls},
     [LEADER_GAP] = {"leader_gap", leader_gap_fields, add_leader_gap},
     [PEAK] = {"at_risk", peak_fields, add_peak},
     [INCIDENT] = {"incident", incident_fields, add_incident},
@@ -589,6 +610,7 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
     WRITE_ROWS(sink, FAULT, evidence->faults, evidence->fault_count);
     WRITE_ROWS(sink, EVENT, evidence->events, evidence->event_count);
     WRITE_ROWS(sink, LOSS, evidence->disk_losses, evidence->disk_loss_count);
+    WRITE_ROWS(sink, CALLS, evidence->calls, evidence->calls_count);
     WRITE_ROWS(sink, LEADER_GAP, evidence->leader_gaps, evidence->leader_gap_count);
     WRITE_ROWS(sink, PEAK, evidence->peaks, evidence->peak_count);
     WRITE_ROWS(sink, INCIDENT, evidence->incidents.at, evidence->incidents.count);

@@ -25,7 +25,7 @@ def connect(host, port):
     return True
 
 
-def put(region, key, timeout=60):
+def put(region, key):
     """Returns the seconds that the write took."""
     body = json.dumps({"TableName": "orders", "Item": {"id": {"S": key}}}).encode()
     headers = {"X-Amz-Target": "DynamoDB_20120810.PutItem", "Content-Type": "application/x-amz-json-1.0",
@@ -33,7 +33,7 @@ def put(region, key, timeout=60):
                                 "SignedHeaders=host, Signature=0"}
     began = time.monotonic()
     urllib.request.urlopen(urllib.request.Request(f"https://dynamodb.{region}.amazonaws.com", body, headers),
-                           timeout=timeout, context=TLS).close()
+                           timeout=60, context=TLS).close()
     return time.monotonic() - began
 
 

@@ -21,6 +21,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `links` (links.py) measures the error of a link's delay while the front door is under full load.
 `realistic` (realistic.py) measures the lag, the order and the cost of replication with `--realistic`.
 `neighbours` (neighbours.py) times a small write beside large reads, a paused Region, a lost quorum and more.
+`delayed` (neighbours.py) times a small write while another Region holds 1,000 responses under `api delay`.
 `queue` (queues.py) measures what deleted items cost a poll, and how long a poll or a backup holds up other requests.
 `unused` (unused.py) measures what idle triggers, Kinesis destinations and DAX cost.
 `dax` (dax.py) compares the processor time of a hit in DAX with that of a GetItem through the door.
@@ -397,6 +398,9 @@ class Bench:
     def neighbours(self) -> list[Verdict]:
         return neighbours.neighbours(self.options.runs or RUNS)
 
+    def delayed(self) -> list[Verdict]:
+        return neighbours.delayed(self.options.runs or RUNS)
+
     def queue(self) -> list[Verdict]:
         return queues.queue(self.options.beside)
 
@@ -429,7 +433,7 @@ COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "narrowing", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves",
          "start", "links", "realistic", "neighbours", "unused", "failover", "elections", "retries", "queue",
-         *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day")
+         "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day")
 
 
 def read_options() -> argparse.Namespace:

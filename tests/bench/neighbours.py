@@ -11,6 +11,7 @@ import json
 import multiprocessing
 import os
 import re
+import resource
 import selectors
 import socket
 import statistics
@@ -291,3 +292,40 @@ def neighbours(runs: int) -> list[Verdict]:
     return show([dataclasses.replace(median := alike[runs // 2],
                                      remark=f"worst {alike[-1].value:.2f}; {median.remark}".removesuffix("; "))
                  for alike in ranked])
+
+
+# ---- The part `delayed`
+
+def times_in_a_row(port: int) -> list[float]:
+    """Milliseconds of each small write that one client makes in half a second."""
+    times, text, end = [], SMALL.text(), time.monotonic() + 0.5
+    with selectors.DefaultSelector() as selector, (line := Line(port, selector)).socket:
+        while time.monotonic() < end:
+            line.send(text)
+            while (status := line.receive()) is None:
+                pass
+            assert status == 200, f"the front door has answered {status}"
+            times.append(1000 * (time.monotonic() - line.sent))
+    return times
+
+
+def delayed(runs: int) -> list[Verdict]:
+    """Times one writer in turns: alone, and while 1,000 clients of another Region each wait 1 to 3 s for a response."""
+    crowd = Neighbour("1,000 delayed requests", request("PutItem", EUROPE, TableName="small", Item=item(pk="a")), 1000)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (resource.getrlimit(resource.RLIMIT_NOFILE)[1],) * 2)
+    turns = []
+    with tempfile.TemporaryDirectory(dir=WORK) as data, socket.socket() as unused, Cluster(data=data) as cluster:
+        for region in USA, EUROPE:
+            cluster.client(region).create("small")
+        for _ in range(3 * runs):
+            alone = times_in_a_row(cluster.front)
+            cluster.command("api", "delay", EUROPE, "2s", "--jitter", "1s")
+            with beside(Stage(cluster, unused, False), crowd) as (process, served):
+                while served.value < crowd.connections and process.is_alive():
+                    time.sleep(0.05)
+                turns.append([statistics.quantiles(times, n=100) for times in (alone, times_in_a_row(cluster.front))])
+            cluster.command("api", "heal", EUROPE)
+    return show([Verdict(f"beside {crowd.name}: p{rank} / alone",
+                         statistics.median(crowded[rank - 1] / quiet[rank - 1] for quiet, crowded in turns), -most,
+                         f"{statistics.median(crowded[rank - 1] for _, crowded in turns):.2f} ms")
+                 for rank, most in ((50, 1.2), (99, 2))])

@@ -15,10 +15,12 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from lib import drill
 from lib.cluster import (DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Client, ClusterTest, Unknown, authorization,
                          item, main, wait_until)
 
-sys.path.insert(0, f"{ROOT}/chaos/clients/python")
+sys.path[:0] = f"{ROOT}/chaos/clients/python", f"{ROOT}/docs/examples"
+import failover_time  # noqa: E402
 import tidemark  # noqa: E402
 
 FAULTS = {"delay": ("api.delay", {"delay": "1h"}), "cut": ("client.block", {}),
@@ -251,6 +253,27 @@ class Counts(Degraded):
 
 
 class Scenarios(unittest.TestCase):
+    def test_the_failover_time_is_the_clients_wait(self):
+        def fail_over(run, verb, keys):
+            run.begin()
+            run.make_global("orders")
+            run.client(USA).put("orders", pk="a")
+            began = time.monotonic()
+            run.command("fault", verb, f"region={USA}", *(f"{key}={value}".lower() for key, value in keys.items()))
+            with contextlib.closing(run.client(USA, timeout=0.5)) as client, contextlib.suppress(Unknown):
+                self.assertGreaterEqual(client.raw("UpdateItem", increment("b"))[0], 500)
+            run.client(EUROPE).call("UpdateItem", **increment("b"))
+            waited = time.monotonic() - began
+            run.command("fault", "end")
+            run.finish()
+            by_manual = failover_time.Run(run.out)
+            self.assertEqual([stop["verb"] for stop in by_manual.stops], [verb])
+            self.assertAlmostEqual(by_manual.failover()[0] / 1e9, run.figures["failover"])
+            self.assertLess(run.figures["failover"], waited)
+        for verb, keys in *(FAULTS[name] for name in (*CARRIED_OUT, "html")), ("dns.fail", {}):
+            with self.subTest(verb, **keys):
+                drill.play([], fail_over, verb, keys)
+
     def test_a_built_in_workload_meets_each_fault_and_the_simulator_refuses(self):
         def play(name, mode):
             verb, keys = FAULTS[name]

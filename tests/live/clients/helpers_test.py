@@ -174,6 +174,11 @@ class RunnerTest(unittest.TestCase):
             runner.kill()
             project.wait_clean(sockets)
 
+    def has_the_lambda_command(self, *command):
+        """It must get as far as looking for the handler, which a second process does."""
+        self.assertRegex(self.project.run(*command, "GET /=absent.get", status=1, PORT="1"),
+                         r"(?s)absent.*Cannot load absent.get")
+
     def command_is_the_program(self, *command):
         self.assertIn("no AWS Region", self.project.run(*command, "up", "--regions", "atlantis", status=2))
         with self.project.running(*command, *UP) as (process, log):
@@ -251,6 +256,7 @@ class Npm(RunnerTest):
 
     def test_the_command(self):
         self.command_is_the_program(self.project.folder / "node_modules/.bin/tidemark")
+        self.has_the_lambda_command("npx", "tidemark-lambda")
 
     def test_a_cluster_ends_with_npx_unless_it_is_detached(self):
         project = self.project
@@ -342,6 +348,7 @@ class Pytest(RunnerTest):
 
     def test_the_command(self):
         self.command_is_the_program(self.project.folder / "venv/bin/tidemark")
+        self.has_the_lambda_command("venv/bin/tidemark-lambda")
 
 
 @needs_python

@@ -11,13 +11,13 @@ const { clearTimeout, setTimeout } = require('node:timers');
 const FUNCTION_NAME = 'tidemark-handler';
 
 /**
- * @param {string} streamArn
+ * @param {string} arn any ARN of the function's Region and account
  * @param {number} timeoutMs
  * @param {api.LambdaCallback} done
  * @returns {api.LambdaContext}
  */
-function contextOf(streamArn, timeoutMs, done) {
-  const [, partition, , region, account] = streamArn.split(':');
+function contextOf(arn, timeoutMs, done) {
+  const [, partition, , region, account] = arn.split(':');
   const deadline = performance.now() + timeoutMs;
   const day = new Date().toISOString().slice(0, 10).replaceAll('-', '/');
   return {
@@ -58,4 +58,4 @@ function invoke(handler, records, timeoutMs) {
   }).finally(() => clearTimeout(timer));
 }
 
-module.exports = { invoke };
+module.exports = { FUNCTION_NAME, contextOf, invoke };

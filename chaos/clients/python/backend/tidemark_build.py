@@ -47,6 +47,7 @@ Description-Content-Type: text/markdown
 ENTRY_POINTS = """\
 [console_scripts]
 tidemark = tidemark.__main__:main
+tidemark-lambda = tidemark._serve:main
 
 [pytest11]
 tidemark = tidemark.pytest_plugin

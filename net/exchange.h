@@ -69,6 +69,7 @@ struct http_host {
     uint64_t now_ms;    /* monotonic */
     uint32_t exchanges; /* alive */
     bool draining;      /* ask clients to close */
+    bool listener_gone; /* server_remove_listener has closed its listener */
     void (*request)(struct http_host *host, struct exchange *exchange);
     void (*abandoned)(struct http_host *host, struct exchange *exchange); /* may be NULL */
     void (*refuse)(struct http_host *host, int status, struct buf *body, const char **ret_type);

@@ -215,6 +215,9 @@ void h2_respond(struct exchange *exchange, int status, const struct http_header 
 
 void h2_abort(struct exchange *exchange)
 {
+    /* End the connection too, or its client would never find that connecting fails. */
+    if (exchange->host->listener_gone)
+        h2_drain(exchange->stream->h2);
     h2_stream_reset(exchange->stream, NGHTTP2_INTERNAL_ERROR);
     settle(exchange);
 }

@@ -296,6 +296,13 @@ bool server_add_private_port(struct server *server, const char *address, char *e
     return listen_at(&listener->handle, address, error, error_len, &where);
 }
 
+static void set_listener_gone(struct server *server, const void *tag, bool gone)
+{
+    list_each_of(struct conn, conn, &server->conns)
+        if (conn->host.listener_tag == tag)
+            conn->host.listener_gone = gone;
+}
+
 int server_add_listener(struct server *server, int fd, const void *tag)
 {
     int duplicate = fcntl(fd, F_DUPFD_CLOEXEC, 0);
@@ -307,6 +314,7 @@ int server_add_listener(struct server *server, int fd, const void *tag)
     int status = uv_listen((uv_stream_t *)&listener->handle, BACKLOG, connection_came);
     if (status < 0)
         listener_close(listener);
+    set_listener_gone(server, tag, status < 0);
     return status;
 }
 
@@ -315,6 +323,7 @@ void server_remove_listener(struct server *server, const void *tag)
     list_each_of(struct server_listener, listener, &server->listeners)
         if (listener->tag == tag)
             listener_close(listener);
+    set_listener_gone(server, tag, true);
 }
 
 void server_close_idle(struct server *server, const void *tag)

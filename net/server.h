@@ -104,7 +104,8 @@ bool server_add_private_port(struct server *server, const char *address, char *e
 /* Listens on a duplicate of this bound socket. exchange_listener_tag gives `tag` for the requests
  * of its connections. Returns 0 or a negative errno. */
 int server_add_listener(struct server *server, int fd, const void *tag);
-/* Closes that duplicate, if there is one. Its connections stay. */
+/* Closes that duplicate, if there is one. Each of its connections stays until a request on it is
+ * aborted, also with HTTP/2. */
 void server_remove_listener(struct server *server, const void *tag);
 /* Closes those of its connections that have no request under way. */
 void server_close_idle(struct server *server, const void *tag);

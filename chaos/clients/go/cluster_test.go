@@ -4,6 +4,7 @@ package tidemarktest
 
 import (
 	"fmt"
+	"net/http"
 	"testing"
 	"time"
 )
@@ -33,6 +34,33 @@ func TestNamedFaults(t *testing.T) {
 		row.end()
 		active(`^\[\]$`)
 	}
+}
+
+func TestFaultsAtARegionsEndpoint(t *testing.T) {
+	c := shared(t)
+	config, region := c.RegionConfig(t, usa), With("region", usa)
+	for _, row := range []struct {
+		want    string
+		timeout time.Duration
+		begin   func()
+	}{
+		{"connection refused", 0, func() { c.Fault(t, "client.block", region, With("how", "refuse")) }},
+		{"EOF|reset", 0, func() { c.Fault(t, "client.block", region, With("how", "refuse"), With("percent", 50)) }},
+		{"deadline|Timeout", time.Second, func() { c.Fault(t, "client.block", region, With("how", "stall")) }},
+		{"deadline|Timeout", time.Second, func() { c.DelayAPI(t, usa, 10*time.Minute, OnOperations("Scan")) }},
+		{"InternalServerError", 0, func() { c.Fault(t, "api.error", region, With("applied", true)) }},
+		{"<html", 0, func() { c.Fault(t, "api.error", region, With("form", "html")) }},
+	} {
+		row.begin()
+		config.HTTPClient = &http.Client{Timeout: row.timeout}
+		var err error
+		for n := 0; n < 40 && err == nil; n++ {
+			_, err = callWith(config, "Scan", `{"TableName": "orders"}`)
+		}
+		matches(t, err, row.want)
+		c.HealAll(t)
+	}
+	fails(t, "no endpoint of sa-east-1", func(t testing.TB) { c.RegionConfig(t, "sa-east-1") })
 }
 
 func TestAnyFault(t *testing.T) {

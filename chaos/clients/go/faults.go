@@ -141,7 +141,14 @@ func (c *Cluster) FailAPI(t testing.TB, region string, params ...Param) {
 	c.post(t, route("regions", region, "api-fail"), params...)
 }
 
-// HealAPI ends all faults of [Cluster.Throttle] and [Cluster.FailAPI] in a Region, or those that match params.
+// DelayAPI makes a Region's responses come late. It takes [OnTable], [OnOperations], "percent" and "jitter_ms".
+func (c *Cluster) DelayAPI(t testing.TB, region string, delay time.Duration, params ...Param) {
+	t.Helper()
+	c.post(t, route("regions", region, "api-delay"), append([]Param{With("delay_ms", delay)}, params...)...)
+}
+
+// HealAPI ends all faults of [Cluster.Throttle], [Cluster.FailAPI] and [Cluster.DelayAPI] in a Region,
+// or those that match params.
 func (c *Cluster) HealAPI(t testing.TB, region string, params ...Param) {
 	t.Helper()
 	c.post(t, route("regions", region, "api-heal"), params...)

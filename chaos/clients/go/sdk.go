@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -66,6 +67,18 @@ func (c *Cluster) Config(region string) aws.Config {
 			transport.TLSClientConfig.RootCAs = env.roots
 		}),
 	}
+}
+
+// RegionConfig is like [Cluster.Config], but has the Region's endpoint, at which connecting can fail.
+func (c *Cluster) RegionConfig(t testing.TB, region string) aws.Config {
+	t.Helper()
+	config := c.Config(region)
+	endpoint := c.environment.Variables["TIDEMARK_ENDPOINT_"+strings.ToUpper(strings.ReplaceAll(config.Region, "-", "_"))]
+	if endpoint == "" {
+		t.Fatalf("tidemark: no endpoint of %s is known: start the cluster with that Region", config.Region)
+	}
+	config.BaseEndpoint = aws.String(endpoint)
+	return config
 }
 
 // Setenv points the DynamoDB clients of config.LoadDefaultConfig at the cluster, until the test ends.

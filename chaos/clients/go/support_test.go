@@ -10,6 +10,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
 )
 
 const usa, europe = "us-east-1", "eu-west-1"
@@ -22,7 +24,10 @@ var (
 
 // call makes one attempt at a DynamoDB call. The SDK's own client would be a further dependency of this module.
 func call(c *Cluster, region, operation, body string) ([]byte, error) {
-	config := c.Config(region)
+	return callWith(c.Config(region), operation, body)
+}
+
+func callWith(config aws.Config, operation, body string) ([]byte, error) {
 	request, _ := http.NewRequest(http.MethodPost, *config.BaseEndpoint, strings.NewReader(body))
 	request.Close = true
 	request.Header.Set("Content-Type", "application/x-amz-json-1.0")

@@ -117,8 +117,11 @@ export interface Cluster extends AsyncDisposable {
   readonly env: Readonly<Record<string, string>>;
   /** The process `tidemark up`. An attached cluster has none. */
   readonly pid: number | undefined;
-  /** The argument of `new DynamoDBClient()`. The default is the first Region. */
-  clientConfig(region?: string): ClientConfig;
+  /**
+   * The argument of `new DynamoDBClient()`. The default is the first Region.
+   * With `regionEndpoint`, the client uses the Region's endpoint, at which connecting can fail.
+   */
+  clientConfig(region?: string, options?: { regionEndpoint?: boolean }): ClientConfig;
 
   /** Begins a fault by the verb and the keys that it has in a scenario, such as `{ region, for: '5s' }`. */
   fault(verb: string, keys?: Readonly<Record<string, FaultValue>>): Promise<HeldFault>;
@@ -157,7 +160,9 @@ export interface Cluster extends AsyncDisposable {
   throttle(region: string, options?: ThrottleFault): Promise<Region>;
   /** The default error is InternalServerError. */
   failApi(region: string, options?: ApiFault): Promise<Region>;
-  /** Ends all faults of `throttle` and `failApi`, or those that match. */
+  /** Requests are carried out at once, and their responses come late. */
+  delayApi(region: string, ms: number, options?: Omit<ApiFault, 'error'> & { jitterMs?: number }): Promise<Region>;
+  /** Ends all faults of `throttle`, `failApi` and `delayApi`, or those that match. */
   healApi(region: string, options?: Omit<ThrottleFault, 'percent'>): Promise<Region>;
 
   /** Sets the Region's wall clock relative to this machine's. */

@@ -57,8 +57,12 @@ class Cluster {
   }
 
   /** @type {api.Cluster['clientConfig']} */
-  clientConfig(region = this.regions[0]) {
-    const config = { region, endpoint: this.endpoint, credentials: { ...this.#credentials } };
+  clientConfig(region = this.regions[0], { regionEndpoint, ...rest } = {}) {
+    refuseUnknown(rest);
+    const variable = `TIDEMARK_ENDPOINT_${region.toUpperCase().replaceAll('-', '_')}`;
+    const endpoint = regionEndpoint ? this.env[variable] : this.endpoint;
+    if (!endpoint) throw new TidemarkError(`No endpoint of ${region} is known. Start the cluster with that Region.`);
+    const config = { region, endpoint, credentials: { ...this.#credentials } };
     if (!this.#caFile) return config;
     // Node reads NODE_EXTRA_CA_CERTS only when it starts, so clients in this process need an agent.
     const httpsAgent = new https.Agent({ keepAlive: true, ca: readFileSync(this.#caFile) });
@@ -253,6 +257,11 @@ class Cluster {
   /** @type {api.Cluster['failApi']} */
   failApi(region, { error, operations, table, percent, ...rest } = {}) {
     return this.#region('api-fail', region, { error, operations, table, percent }, rest);
+  }
+
+  /** @type {api.Cluster['delayApi']} */
+  delayApi(region, ms, { jitterMs, operations, table, percent, ...rest } = {}) {
+    return this.#region('api-delay', region, { delay_ms: ms, jitter_ms: jitterMs, operations, table, percent }, rest);
   }
 
   /** @type {api.Cluster['healApi']} */

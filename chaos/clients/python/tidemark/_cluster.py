@@ -127,21 +127,28 @@ class Cluster:
 
     # ---- boto3
 
-    def client_config(self, region: str | None = None) -> dict[str, str]:
-        """The keyword arguments of `boto3.client`. The default is the first Region."""
-        return {"region_name": region or self.regions[0], "endpoint_url": self.endpoint,
-                **self._keys, **given(verify=self._ca_file)}
+    def client_config(self, region: str | None = None, *, region_endpoint: bool = False) -> dict[str, str]:
+        """The keyword arguments of `boto3.client`. The default is the first Region.
+
+        With `region_endpoint`, the client uses the Region's endpoint, at which connecting can fail.
+        """
+        region = region or self.regions[0]
+        variable = f"TIDEMARK_ENDPOINT_{region.upper().replace('-', '_')}"
+        endpoint = self.env.get(variable) if region_endpoint else self.endpoint
+        if not endpoint:
+            raise TidemarkError(f"No endpoint of {region} is known. Start the cluster with that Region.")
+        return {"region_name": region, "endpoint_url": endpoint, **self._keys, **given(verify=self._ca_file)}
 
     def client(self, region: str | None = None, *, service: Literal["dynamodb", "dynamodbstreams"] = "dynamodb",
-               config: Any = None) -> Any:
+               config: Any = None, region_endpoint: bool = False) -> Any:
         """A boto3 client that uses no proxy. `config` is a botocore Config."""
-        return self._boto3("client", service, region, config)
+        return self._boto3("client", service, region, config, region_endpoint)
 
-    def resource(self, region: str | None = None, *, config: Any = None) -> Any:
+    def resource(self, region: str | None = None, *, config: Any = None, region_endpoint: bool = False) -> Any:
         """A boto3 resource that uses no proxy."""
-        return self._boto3("resource", "dynamodb", region, config)
+        return self._boto3("resource", "dynamodb", region, config, region_endpoint)
 
-    def _boto3(self, kind: str, service: str, region: str | None, config: Any) -> Any:
+    def _boto3(self, kind: str, service: str, region: str | None, config: Any, region_endpoint: bool) -> Any:
         try:
             import boto3
             from botocore.config import Config
@@ -150,7 +157,8 @@ class Cluster:
         self._session = self._session or boto3.Session(**self._keys)
         # With the defaults mode `auto` in the user's settings, botocore would ask EC2's metadata service.
         direct = Config(proxies={}, defaults_mode="legacy").merge(config or Config())
-        return getattr(self._session, kind)(service, config=direct, **self.client_config(region))
+        settings = self.client_config(region, region_endpoint=region_endpoint)
+        return getattr(self._session, kind)(service, config=direct, **settings)
 
     # ---- Faults of any kind
 
@@ -273,10 +281,16 @@ class Cluster:
         """The default error is InternalServerError."""
         return self._api("api-fail", region, operations, error=error, table=table, percent=percent)
 
+    def delay_api(self, region: str, *, ms: int, jitter_ms: int = 0, operations: Iterable[str] | None = None,
+                  table: str | None = None, percent: float | None = None) -> Json:
+        """Requests are carried out at once, and their responses come late."""
+        return self._api("api-delay", region, operations, delay_ms=ms, jitter_ms=jitter_ms, table=table,
+                         percent=percent)
+
     def heal_api(self, region: str, *, error: str | None = None, operations: Iterable[str] | None = None,
                  table: str | None = None, reason: str | None = None, index: str | None = None,
                  key: str | None = None) -> Json:
-        """Ends all faults of `throttle` and `fail_api`, or those that match."""
+        """Ends all faults of `throttle`, `fail_api` and `delay_api`, or those that match."""
         return self._api("api-heal", region, operations, error=error, table=table, reason=reason, index=index, key=key)
 
     def set_clock(self, region: str, *, offset_ms: int | None = None, rate_ppm: int | None = None) -> Json:

@@ -31,6 +31,32 @@ it('passes the accounts on', async (t) => {
   assert.equal((await own.status()).regions[0].account, '012345678901');
 });
 
+fresh("uses a Region's endpoint", async () => {
+  const db = new DynamoDB({ ...cluster.clientConfig(USA, { regionEndpoint: true }), maxAttempts: 1 });
+  const fault = await cluster.fault('client.block', { region: USA, how: 'refuse' });
+  await assert.rejects(put(db, 'a'), { code: 'ECONNREFUSED' });
+  await fault.end();
+  await put(db, 'a');
+  assert.throws(() => cluster.clientConfig('sa-east-1', { regionEndpoint: true }), /No endpoint of sa-east-1/);
+});
+
+it("sets the faults on a client's path", async () => {
+  for (const [error, begin, timeoutMs = 60_000] of [
+    [/aborted/, () => cluster.delayApi(USA, 600_000, { jitterMs: 1, operations: ['Scan'] }), 500],
+    [/aborted/, () => cluster.fault('client.block', { region: USA, how: 'stall' }), 500],
+    [{ code: 'ECONNRESET' }, () => cluster.fault('client.block', { region: USA, how: 'refuse', percent: 50 })],
+    [/InternalServerError/, () => cluster.fault('api.error', { region: USA, applied: true })],
+    [/SyntaxError/, () => cluster.fault('api.error', { region: USA, form: 'html' })],
+  ]) {
+    const db = new DynamoDB({ ...cluster.clientConfig(USA, { regionEndpoint: true }), maxAttempts: 1 });
+    const scan = () => db.scan({ TableName: 'orders' }, { abortSignal: AbortSignal.timeout(timeoutMs) });
+    await cluster.reset().then(begin);
+    await assert.rejects(async () => {
+      for (let n = 0; n < 40; n++) await scan();
+    }, error);
+  }
+});
+
 /** The error has the reason and the advice of that note, and those of no other. Gives its message. */
 async function explains(code, read) {
   const error = await Promise.resolve().then(read).then(() => assert.fail('nothing was thrown'), (thrown) => thrown);

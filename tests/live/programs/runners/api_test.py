@@ -438,3 +438,28 @@ def test_load_tables_changes_what_a_reset_returns_to(tidemark, europe, tmp_path)
     tidemark.reset()
     assert europe.scan(TableName="carts")["Count"] == 1
     fails("missing.yaml", tidemark.load_tables, "missing.yaml")
+
+
+def test_a_regions_endpoint_refuses_connections(tidemark):
+    client = tidemark.client(region_endpoint=True, config=Config(retries={"total_max_attempts": 1}))
+    with tidemark.fault("client.block", region=USA, how="refuse"):
+        with pytest.raises(BotoCoreError, match="Could not connect"):
+            put(client, "a")
+    put(client, "a")
+    assert tidemark.resource(region_endpoint=True).meta.client.meta.endpoint_url == client.meta.endpoint_url
+    with pytest.raises(TidemarkError, match="No endpoint of sa-east-1"):
+        tidemark.client_config("sa-east-1", region_endpoint=True)
+
+
+@pytest.mark.parametrize("error, begin", [
+    ("Read timeout", lambda cluster: cluster.delay_api(USA, ms=600_000, jitter_ms=1, operations=["PutItem"])),
+    ("Read timeout", lambda cluster: cluster.fault("client.block", region=USA, how="stall")),
+    ("was closed", lambda cluster: cluster.fault("client.block", region=USA, how="refuse", percent=50)),
+    ("InternalServerError", lambda cluster: cluster.fault("api.error", region=USA, applied=True)),
+    ("503", lambda cluster: cluster.fault("api.error", region=USA, form="html"))])
+def test_faults_on_the_clients_path(tidemark, error, begin):
+    config = Config(retries={"total_max_attempts": 1}, read_timeout=0.5 if "timeout" in error else 60)
+    client = tidemark.client(region_endpoint=True, config=config)
+    begin(tidemark)
+    with pytest.raises((BotoCoreError, ClientError), match=error):
+        count(client, 1, 40)

@@ -15,6 +15,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -51,6 +52,29 @@ class MethodsTest {
     fails("unknown", tidemark::assertRouted);
     assertThrows(AssertionError.class, tidemark::lost);
     assertThrows(AssertionError.class, tidemark::strays);
+  }
+
+  /** Requires that one of 40 calls at the Region's endpoint fails with this text, and ends the fault. */
+  private static void failsUnder(Fault fault, String text, int timeoutSeconds) {
+    var builder = tidemark.configure(DynamoDbClient.builder(), USA).endpointOverride(tidemark.regionEndpoint(USA))
+        .overrideConfiguration(settings -> settings.retryStrategy(retries -> retries.maxAttempts(1))
+            .apiCallTimeout(Duration.ofSeconds(timeoutSeconds)));
+    try (fault; var db = builder.build()) {
+      fails(SdkException.class, text, () -> Collections.nCopies(40, "a").forEach(id -> add(db, id)));
+    }
+  }
+
+  @Test
+  void faultsAtTheEndpointOfOneRegion() {
+    failsUnder(tidemark.fault("client.block", Map.of("region", USA, "how", "refuse")), "Connection refused", 60);
+    failsUnder(tidemark.fault("client.block", Map.of("region", USA, "how", "refuse", "percent", 50)), "Unable", 60);
+    failsUnder(tidemark.fault("client.block", Map.of("region", USA, "how", "stall")), "timeout", 1);
+    failsUnder(tidemark.delayApi(USA, Duration.ofMinutes(10), "UpdateItem"), "timeout", 1);
+    failsUnder(tidemark.fault("api.error", Map.of("region", USA, "form", "html")), "503", 60);
+    int before = count(usa, "a");
+    failsUnder(tidemark.fault("api.error", Map.of("region", USA, "applied", true)), "500", 60);
+    assertTrue(count(usa, "a") > before);
+    fails(TidemarkException.class, "No endpoint of sa-east-1", () -> tidemark.regionEndpoint("sa-east-1"));
   }
 
   @Test

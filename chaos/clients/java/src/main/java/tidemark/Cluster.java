@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -48,6 +49,15 @@ public abstract class Cluster {
   /** Returns the URL for SDKs. It serves the Region that a request is signed for. */
   public URI endpoint() {
     return URI.create(setting("endpoint"));
+  }
+
+  /** Returns a Region's endpoint, at which connecting can fail. Set it on a builder after {@link #configure}. */
+  public URI regionEndpoint(String region) {
+    String url = environment().get("TIDEMARK_ENDPOINT_" + region.toUpperCase(Locale.ROOT).replace('-', '_'));
+    if (url == null) {
+      throw new TidemarkException("No endpoint of " + region + " is known. Start the cluster with that Region.");
+    }
+    return URI.create(url);
   }
 
   /** Returns the URL of the control API and the console. */
@@ -120,6 +130,11 @@ public abstract class Cluster {
   /** Fails these operations in a Region, or all, with InternalServerError. */
   public Fault failApi(String region, String... operations) {
     return fault("api.error", withOperations(Map.of("region", region), operations));
+  }
+
+  /** Delays a Region's responses to these operations, or to all. */
+  public Fault delayApi(String region, Duration delay, String... operations) {
+    return fault("api.delay", withOperations(Map.of("region", region, "delay", delay), operations));
   }
 
   /** Stops what one Region sends to another. The other direction goes on. */

@@ -4,7 +4,9 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Scanner;
+import java.util.stream.Stream;
 import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.dynamodb.DynamoDbClient;
@@ -14,13 +16,16 @@ import software.amazon.awssdk.services.dynamodb.model.PutItemRequest;
 /**
  * Writes an order for each key on standard input, and prints the outcome.
  *
- * <p>Arguments: ENDPOINT REGION [--fail-fast]
+ * <p>Arguments: ENDPOINT REGION [--fail-fast]. Under --sandbox, ENDPOINT can be "aws", which sets none.
  */
 final class PutOrders {
   public static void main(String[] args) {
     String endpoint = args[0];
     String region = args[1];
-    var builder = DynamoDbClient.builder().endpointOverride(URI.create(endpoint)).region(Region.of(region));
+    var builder = DynamoDbClient.builder().region(Region.of(region));
+    if (!endpoint.equals("aws")) {
+      builder.endpointOverride(URI.create(endpoint));
+    }
     if (List.of(args).contains("--fail-fast")) {
       builder.overrideConfiguration(config -> config
           .retryStrategy(retries -> retries.maxAttempts(1))
@@ -39,7 +44,7 @@ final class PutOrders {
           .build());
       return "written";
     } catch (SdkException error) {
-      return "failed: " + error;
+      return "failed: " + Stream.<Throwable>iterate(error, Objects::nonNull, Throwable::getCause).toList();
     }
   }
 }

@@ -3,6 +3,7 @@
 
 import json
 import os
+import re
 import select
 import shutil
 import subprocess
@@ -17,23 +18,68 @@ from lib.drill import json_lines, play
 EXAMPLES, INSTALLED = Path(ROOT, "docs/examples/sdks"), Path(ROOT, "build/sdks")
 ENVIRONMENT = {**os.environ, "AWS_ACCESS_KEY_ID": "ADMIN", "AWS_SECRET_ACCESS_KEY": "secret",
                "AWS_EC2_METADATA_DISABLED": "true"}
+JAVA = "java", "-XX:TieredStopAtLevel=1", "-cp"
 MISSING = None if (INSTALLED / "java").is_dir() else "the current SDKs are not installed (./check sdks)"
 needs_sdks = unittest.skipIf(MISSING, MISSING)
 
 
-def build(folder):
-    """Compiles the programs into the folder. Returns the command of each by the name of its SDK."""
-    classes = f"{INSTALLED}/java/*:{folder}"
-    for command in (["javac", "-Xlint:all", "-Werror", "-cp", classes, "-d", folder, "PutOrders.java"],
-                    [INSTALLED / "bin/go", "build", "-buildvcs=false", "-o", f"{folder}/put_orders"]):
-        subprocess.run(command, cwd=EXAMPLES, check=True, timeout=10 * DEADLINE)
-    Path(folder, "node_modules").symlink_to(f"{PROGRAMS}/js/node_modules")
-    java = "java", "-XX:TieredStopAtLevel=1", "-cp"
-    return {"Java": [*java, classes, "PutOrders"],
-            "older Java": [*java, f"{INSTALLED}/older-java/*:{folder}", "PutOrders"],
-            "Go": [f"{folder}/put_orders"],
-            "JavaScript": ["node", "--no-warnings", shutil.copy(EXAMPLES / "put_orders.mjs", folder)],
-            "boto3": [INSTALLED / "boto3/bin/python", EXAMPLES / "put_orders.py"]}
+def compile_java(source, jars, folder):
+    """Returns the command that runs the class."""
+    classes = f"{jars}/*:{folder}"
+    subprocess.run(["javac", "-Xlint:all", "-Werror", "-cp", classes, "-d", folder, source], check=True,
+                   timeout=10 * DEADLINE)
+    return [*JAVA, classes, source.stem]
+
+
+def compile_go(module, folder):
+    """Returns the command that runs the module's program."""
+    program = f"{folder}/go-{module.name}"
+    subprocess.run([INSTALLED / "bin/go", "build", "-buildvcs=false", "-o", program], cwd=module, check=True,
+                   timeout=10 * DEADLINE)
+    return [program]
+
+
+def build(folder, add=None):
+    """Compiles the programs into the folder. Returns the command of each by the name of its SDK.
+
+    `add` puts a file or a directory into the folder, and returns its new path. The default makes a symbolic link."""
+    def link(source):
+        Path(folder, source.name).symlink_to(source)
+        return source
+    add = add or link
+    add(Path(PROGRAMS, "js/node_modules"))
+    return {"Java": compile_java(EXAMPLES / "PutOrders.java", add(INSTALLED / "java"), folder),
+            "older Java": [*JAVA, f"{add(INSTALLED / 'older-java')}/*:{folder}", "PutOrders"],
+            "Go": compile_go(EXAMPLES, folder),
+            "JavaScript": [add(Path(shutil.which("node")).resolve()), "--no-warnings",
+                           shutil.copy(EXAMPLES / "put_orders.mjs", folder)],
+            "boto3": [add(INSTALLED / "boto3") / "bin/python", add(EXAMPLES / "put_orders.py")]}
+
+
+def documented_errors():
+    """Returns the tables of the manual's sdk-errors.md as {fault: {SDK: the words of its error}}."""
+    errors = {}
+    for line in re.findall(r"(?m)^\| (.*) \|$", Path(ROOT, "docs/reference/sdk-errors.md").read_text()):
+        fault, *cells = line.split(" | ")
+        if fault == "fault":
+            names = cells
+        else:
+            words = [cell.strip("`").split("`, `") for cell in cells]
+            errors.setdefault(fault.strip("`"), {}).update(zip(names, words, strict=True))
+    return errors
+
+
+def wait_for_outcome(program, words, key="a"):
+    """Lets a program call until it prints all these words. A call that hangs ends the wait with an error.
+
+    Earlier calls may differ: they use an old connection, escape a fault's share, or time out on a busy machine."""
+    def matches():
+        outcome = ask(program, key, DEADLINE)
+        if not outcome:
+            raise RuntimeError(f"The call has not ended. Expected: {words}")
+        assert all(re.search(rf"\b{re.escape(word)}\b", outcome) for word in words), outcome
+        return True
+    wait_until(f"a call ends with {words}", matches)
 
 
 def ask(program, line, patience):

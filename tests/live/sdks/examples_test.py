@@ -1,12 +1,14 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""What the manual says of the current SDKs' retries, TLS and headers, with the programs of docs/examples/sdks."""
+"""What the manual says of the current SDKs' retries, errors, TLS and headers, with docs/examples/sdks."""
 
 import subprocess
 import tempfile
+from concurrent.futures import ThreadPoolExecutor
 
-from lib.cluster import DEADLINE, EUROPE, USA, ClusterTest, main
-from lib.sdk_examples import ENVIRONMENT, EXAMPLES, build, call_failed_region, needs_sdks
+from lib.cluster import DEADLINE, EUROPE, USA, Cluster, ClusterTest, main
+from lib.sdk_examples import (ENVIRONMENT, EXAMPLES, build, call_failed_region, documented_errors, needs_sdks,
+                              wait_for_outcome)
 from verdicts.units_test import lose_writes_of
 
 
@@ -39,6 +41,47 @@ class Examples(ClusterTest):
         for verb in "kill", "pause":
             with self.subTest(verb):
                 self.assertEqual(self.tries(verb, ["--fail-fast"]), dict.fromkeys(self.commands, 1))
+
+    def start_at_endpoint(self, names, *flags, **variables):
+        """Returns a new cluster, and these SDKs' programs at the endpoint of its Region."""
+        cluster, programs = self.enterContext(Cluster([USA])), {}
+        cluster.make_global("orders")
+        endpoint = "http://" + cluster.status()["regions"][0]["endpoint"]
+        for name in names:
+            programs[name] = self.enterContext(subprocess.Popen(
+                [*self.commands[name], endpoint, USA, *flags], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True,
+                env={**ENVIRONMENT, **variables}))
+            self.addCleanup(programs[name].kill)
+        return cluster, programs
+
+    def test_the_manuals_settings_end_a_call_under_each_fault_with_the_error_of_its_table(self):
+        errors = documented_errors()
+        del errors["dns.fail"]  # sandbox_test.py checks this row
+        cluster, programs = self.start_at_endpoint(errors["process.kill"], "--fail-fast")
+        for fault, words in errors.items():
+            cluster.command("heal")
+            for program in programs.values():
+                wait_for_outcome(program, ["written"])
+            cluster.command("fault", *fault.split(), f"region={USA}")
+            with ThreadPoolExecutor() as pool:
+                waits = {name: pool.submit(wait_for_outcome, programs[name], words[name]) for name in programs}
+            for name, wait in waits.items():
+                with self.subTest(fault, sdk=name):
+                    wait.result()
+
+    def test_javas_default_connect_timeout(self):
+        cluster, programs = self.start_at_endpoint(["Java"], AWS_MAX_ATTEMPTS="1")
+        cluster.command("fault", "client.block", "how=blackhole", f"region={USA}")
+        wait_for_outcome(programs["Java"], ["SdkClientException", "ConnectTimeoutException"])
+
+    def test_the_socket_timeout_of_the_guides_ends_a_stalled_call(self):
+        cluster = self.enterContext(Cluster([USA]))
+        cluster.command("fault", "client.block", "how=stall", f"region={USA}")
+        script = (EXAMPLES.parent / "tenants/clients.mjs").read_text()
+        script += f"connect('{USA}').listTables().catch((error) => console.log(error.name));"
+        self.assertEqual(subprocess.check_output(
+            ["node", "--no-warnings", "--input-type=module"], input=script, text=True, cwd=self.folder,
+            env={**ENVIRONMENT, "TIDEMARK_ENDPOINT": cluster.endpoint()}, timeout=DEADLINE), "TimeoutError\n")
 
     def put_by_tls(self, command, variable):
         return subprocess.check_output(

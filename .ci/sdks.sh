@@ -64,13 +64,16 @@ install_tidy() {
 install_sdks() {
     provide java jars docs/examples/sdks/pom.xml
     provide older-java older_jars docs/examples/sdks/pom.xml
+    provide java-v1 jars tests/live/programs/old_sdks/pom.xml
     provide boto3 venv tests/live/programs/python/boto3.txt
     provide aioboto3 venv tests/live/programs/python/aioboto3.txt
+    provide moto venv tests/live/programs/python/moto.txt
     if has_micromamba; then
         provide gradle conda_gradle .ci/sdks.sh
         ln -sf "$tools/gradle/bin/gradle" "$tools/bin"
     fi
     go build -C docs/examples/sdks -o /dev/null # fills Go's caches, so that no two tests compile the SDK
+    go build -C tests/live/programs/old_sdks -o /dev/null
 }
 
 mkdir -p "$tools/bin"

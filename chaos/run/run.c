@@ -253,6 +253,7 @@ static void open_parts(struct run *run)
                                              .context = run,
                                              .seed = run->options->seed};
     run->watch = watch_new(&run->cluster, &run->evidence);
+    watch_history(run->watch)->storeless = UINT64_MAX; /* a run begins without data */
     const struct inject_config inject = {.loop = &run->loop,
                                          .cluster = &run->cluster,
                                          .stores = run->stores,

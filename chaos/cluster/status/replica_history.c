@@ -230,9 +230,10 @@ static void hear_table(struct replica_history *replicas,
     uint64_t direct_before = copy->direct_writes;
     bool was_stopped = copy->keyless || copy->deleting, stopped = shown->keyless || shown->deleting;
     read_copy(replicas, shown, copy);
-    table->began_with_items |= !(replicas->heard >> answer->region & 1) && items > 0;
+    bool of_earlier_start = !((replicas->heard | replicas->storeless) >> answer->region & 1);
+    table->began_with_items |= of_earlier_start && items > 0;
     status_each(replica, shown->replicas)
-        if (!((replicas->heard | replicas->storeless) >> answer->region & 1) && !replica->failed)
+        if (of_earlier_start && !replica->failed)
             table->initial_replicas |= UINT64_C(1) << replica->region_id;
     table->perhaps_direct += answer->unheard;
     replica_history_hear_numbers(replicas, answer, table,

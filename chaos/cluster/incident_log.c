@@ -104,18 +104,18 @@ static double delay_to_cluster_ns(const struct cluster *cluster, const struct pr
 }
 
 /* Ends the lasting incident of this kind, or begins one, unless the list is up to date. */
-static void set_lasting(struct incidents *list, enum incident_kind kind, bool lasts,
-                        int64_t amount_ns)
+static void set_lasting(struct incidents *list, enum incident_kind kind, uint64_t regions,
+                        bool lasts, int64_t amount_ns)
 {
-    struct incident *last = incidents_find(list, kind, 0, UINT64_MAX);
+    struct incident *last = incidents_find(list, kind, regions, UINT64_MAX);
     if (last != NULL && last->to_ns == INCIDENT_LASTS) {
         if (lasts && last->amount_ns == amount_ns)
             return;
         last->to_ns = uv_hrtime();
     }
     if (lasts)
-        incidents_add(list,
-                      (struct incident){(uint8_t)kind, 0, uv_hrtime(), INCIDENT_LASTS, amount_ns});
+        incidents_add(list, (struct incident){(uint8_t)kind, regions, uv_hrtime(), INCIDENT_LASTS,
+                                              amount_ns});
 }
 
 void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port, uint16_t switch_port)
@@ -125,12 +125,18 @@ void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port, uin
         if (!proxy->is_link)
             ns = fmax(ns, delay_to_cluster_ns(cluster, proxy, door_port, switch_port));
     bool bounded = ns < (double)INT64_MAX;
-    set_lasting(&cluster->incidents.list, INCIDENT_PROXY_FAULT, !bounded, 0);
-    set_lasting(&cluster->incidents.list, INCIDENT_PROXY_DELAY, bounded && ns > 0,
+    set_lasting(&cluster->incidents.list, INCIDENT_PROXY_FAULT, 0, !bounded, 0);
+    set_lasting(&cluster->incidents.list, INCIDENT_PROXY_DELAY, 0, bounded && ns > 0,
                 bounded ? (int64_t)ns : 0);
 }
 
 /* ---- All ---- */
+
+void incident_log_set_unreachable(const struct region_process *region, bool unreachable)
+{
+    set_lasting(&region->cluster->incidents.list, INCIDENT_UNREACHABLE,
+                UINT64_C(1) << region->index, unreachable, 0);
+}
 
 static void poll_own_port(const struct region_process *region, struct incidents *list)
 {

@@ -7,6 +7,7 @@
 #include "chaos/verdict/history/incident.h"
 
 struct cluster;
+struct region_process;
 
 struct incident_log { /* all zero: empty */
     struct incidents list;
@@ -20,6 +21,8 @@ void incident_log_poll(struct cluster *cluster);
 void incident_log_check_timer(struct cluster *cluster, uint64_t due_ns);
 /* Notes the state of the users' proxies that lead to a Region, or to one of these two ports. */
 void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port, uint16_t switch_port);
+/* Notes whether connecting to the Region's endpoint fails from now on. */
+void incident_log_set_unreachable(const struct region_process *region, bool unreachable);
 /* Polls, and adds the incidents from since_ns on to `to`. */
 void incident_log_copy(struct cluster *cluster, uint64_t since_ns, struct incidents *to);
 /* Converts a time of day to monotonic time, across the steps of the clock. */

@@ -4,6 +4,7 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/aws/lambda/lambda.h"
+#include "chaos/cluster/door/door_endpoint.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/run/stop_if.h"
@@ -87,6 +88,8 @@ static void note_ttl_holds(struct run *run)
 static void finish(struct run *run)
 {
     incident_log_copy(&run->cluster, run->evidence.began_ns, &run->evidence.incidents);
+    if (door_endpoint_failure(run->door) != NULL)
+        evidence_fail(&run->evidence, run->loop.mono_ns, door_endpoint_failure(run->door));
     if (run->engine.failed) {
         stage_enter(run, STAGE_END);
         return;

@@ -161,6 +161,7 @@ static void record_write(struct region *region, struct batch *batch, struct op *
         class = HOME_FORWARDED;
     home_count(region, batch, found->table, class,
                class == HOME_NO_RULE ? REGION_ID_NONE : found->fit.home, number);
+    op->keys[write->key - op->keys].home = found->home;
     if (found->fit.home != REGION_ID_NONE)
         home_note_fit(region, batch, found->table, found->fit.rule);
     if (class == HOME_STRAY)

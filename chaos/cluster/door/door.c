@@ -451,6 +451,7 @@ void door_visit_under_way(const struct door *door, uint64_t now_ns,
             door_record_so_far(&door->recorder, &call->record, call->exchange, now_ns, &room);
         visit(context, &row);
     }
+    door_endpoints_visit(door, now_ns, visit, context);
 }
 
 struct journal_writer *door_journal(const struct door *door)

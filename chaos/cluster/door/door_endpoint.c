@@ -8,11 +8,15 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/base/os/connect_watch.h"
+#include "chaos/base/os/handle.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/door/door_internal.h"
 #include "conflict/base/alloc.h"
 
 enum { TTL_MAX = 255 };
+/* Reading /proc holds up all requests, so a pause is also this many times as long as its poll. */
+enum { POLL_MS_MIN = 50, POLL_MS_MAX = 250, POLL_PAUSE_FACTOR = 10 };
 
 /* What becomes of a new connection. Of several, the last one holds. */
 enum endpoint_state {
@@ -26,13 +30,15 @@ struct listener {
     struct list link;
     struct door_listener_config config;
     struct descriptor_claim claim;
-    bool listens;
+    struct connect_watch watch;
+    bool listens, drops;
 };
 
 struct door_endpoints {
     struct door *door;
     struct list listeners;
     bool down[CLUSTER_MAX]; /* the Region's process has ended, and no new one serves */
+    uv_timer_t poll;        /* while a listener drops packets, or a connect still hangs */
     char *failure;
 };
 
@@ -58,11 +64,100 @@ static enum endpoint_state state_of(const struct door *door, const struct region
     return state;
 }
 
+/* ---- Clients that did not get through ---- */
+
+static void count_hits(struct door *door, const struct region_process *region,
+                       enum endpoint_state state, uint32_t hits)
+{
+    struct faults *blocks = &door->blocks[region->index];
+    for (uint32_t i = 0; i < blocks->count; i++)
+        blocks->rules[i].hits += state_of_rule(&blocks->rules[i]) == state ? hits : 0;
+}
+
+static struct journal_row failure_row(const struct region_process *region,
+                                      enum journal_endpoint what, uint64_t from_ns, uint64_t to_ns)
+{
+    return (struct journal_row){from_ns,
+                                to_ns,
+                                .left_ns = to_ns,
+                                .region = region->id,
+                                .kind = OP_KIND_COUNT,
+                                .outcome = JOURNAL_NOT_DONE,
+                                .endpoint = what};
+}
+
+static void record(const struct door *door, struct journal_row row)
+{
+    if (door->recorder.writer != NULL && !door->route.cluster->resetting)
+        journal_write_row(door->recorder.writer, &row, BYTES_NONE);
+}
+
+static void on_connect_ended(struct connect_watch *watch, uint64_t from_ns, uint64_t to_ns)
+{
+    const struct region_process *region =
+        container_of(watch, struct listener, watch)->config.region;
+    record(region->cluster->endpoints->door, failure_row(region, JOURNAL_CONNECT, from_ns, to_ns));
+}
+
+static void on_poll(uv_timer_t *timer)
+{
+    struct door_endpoints *endpoints = container_of(timer, struct door_endpoints, poll);
+    uint64_t now_ns = uv_hrtime();
+    bool again = false;
+    list_each_of(struct listener, listener, &endpoints->listeners) {
+        uint32_t drops = listener->drops ? connect_watch_take_drops(&listener->watch) : 0;
+        if (drops > 0)
+            count_hits(endpoints->door, listener->config.region, ENDPOINT_DROPS, drops);
+        connect_watch_poll(&listener->watch, drops, now_ns);
+        again |= listener->drops || listener->watch.count > 0;
+    }
+    uint64_t pause_ms = POLL_MS_MIN + POLL_PAUSE_FACTOR * (uv_hrtime() - now_ns) / 1000000;
+    if (again)
+        uv_timer_start(timer, on_poll, pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX, 0);
+}
+
+void door_endpoints_visit(const struct door *door, uint64_t now_ns,
+                          void (*visit)(void *context, const struct journal_row *row),
+                          void *context)
+{
+    list_each_of(const struct listener, listener, &door->route.cluster->endpoints->listeners) {
+        for (uint32_t i = 0; i < listener->watch.count; i++) {
+            const struct journal_row row = failure_row(listener->config.region, JOURNAL_CONNECT,
+                                                       listener->watch.at[i].first_ns, now_ns);
+            visit(context, &row);
+        }
+    }
+}
+
+bool door_resolve(struct door *door, const struct region_process *region)
+{
+    if (state_of(door, region) != ENDPOINT_UNNAMED)
+        return true;
+    uint64_t now_ns = uv_hrtime();
+    count_hits(door, region, ENDPOINT_UNNAMED, 1);
+    record(door, failure_row(region, JOURNAL_LOOKUP, now_ns, now_ns));
+    return false;
+}
+
+bool door_endpoint_was_used(const struct door *door, const struct region_process *region)
+{
+    return door->recorder.endpoints_used >> region->index & 1;
+}
+
+/* ---- Listeners ---- */
+
 /* Returns 0 or a negative errno. */
 static int update_listener(struct door *door, struct listener *listener)
 {
     enum endpoint_state state = state_of(door, listener->config.region);
     int fd = listener->config.fd, ttl = state == ENDPOINT_DROPS ? TTL_MAX : 0;
+    if (state == ENDPOINT_DROPS && !listener->drops) {
+        (void)connect_watch_take_drops(&listener->watch); /* those of a full backlog */
+        uv_timer_start(&door->route.cluster->endpoints->poll, on_poll, POLL_MS_MIN, 0);
+    }
+    listener->drops = state == ENDPOINT_DROPS;
+    if (door->route.cluster->resetting)
+        connect_watch_flush(&listener->watch, uv_hrtime());
     (void)setsockopt(fd, IPPROTO_IPV6, IPV6_MINHOPCOUNT, &ttl, sizeof(ttl));
     if (setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof(ttl)) != 0 && ttl != 0)
         return -errno;
@@ -86,6 +181,7 @@ int door_add_listener(struct door *door, const struct door_listener_config *conf
     struct cluster *cluster = door->route.cluster;
     struct listener *listener = xmalloc(sizeof(*listener));
     *listener = (struct listener){.config = *config,
+                                  .watch = {config->fd, config->network, .ended = on_connect_ended},
                                   .claim = descriptors_reserve(&cluster->loop->descriptors, 2)};
     list_append(&cluster->endpoints->listeners, &listener->link);
     return update_listener(door, listener);
@@ -96,9 +192,9 @@ const struct door_listener_config *door_listener_of(const struct exchange *excha
     return exchange_listener_tag(exchange);
 }
 
-bool door_resolve(struct door *door, const struct region_process *region)
+const char *door_endpoint_failure(const struct door *door)
 {
-    return state_of(door, region) != ENDPOINT_UNNAMED;
+    return door->route.cluster->endpoints->failure;
 }
 
 static void note_status(const struct region_process *region, int status)
@@ -114,6 +210,8 @@ static void note_status(const struct region_process *region, int status)
 
 void door_endpoints_update(struct door *door, const struct region_process *region)
 {
+    if (!region->witness)
+        incident_log_set_unreachable(region, state_of(door, region) != ENDPOINT_OPEN);
     list_each_of(struct listener, listener, &region->cluster->endpoints->listeners)
         if (listener->config.region == region)
             note_status(region, update_listener(door, listener));
@@ -133,6 +231,8 @@ static void on_notice(struct region_process *region, enum region_notice notice)
         endpoints->down[region->index] = cluster_interruption(region->cluster) == NULL &&
                                          region->state != REGION_RUNNING &&
                                          region->state != REGION_PAUSED;
+    if (notice == NOTICE_RESET)
+        endpoints->door->recorder.endpoints_used = 0;
     note_status(region, take_socket(endpoints->door, region));
     door_endpoints_update(endpoints->door, region);
     if (notice == NOTICE_STATE && region->state == REGION_DEAD)
@@ -146,6 +246,7 @@ bool door_endpoints_open(struct door *door, struct buf *error)
     cluster->update_endpoint = on_notice;
     endpoints->door = door;
     list_init(&endpoints->listeners);
+    uv_timer_init(&cluster->loop->uv, &endpoints->poll);
     cluster_each(region, cluster) {
         int status = take_socket(door, region);
         if (status != 0)
@@ -159,10 +260,12 @@ void door_endpoints_close(struct door *door)
 {
     struct cluster *cluster = door->route.cluster;
     list_each_of(struct listener, listener, &cluster->endpoints->listeners) {
+        connect_watch_flush(&listener->watch, uv_hrtime());
         close(listener->config.fd);
         descriptors_release(&cluster->loop->descriptors, &listener->claim);
         free(listener);
     }
     free(cluster->endpoints->failure);
-    free(steal(&cluster->endpoints));
+    handle_close(&cluster->endpoints->poll, cluster->endpoints);
+    cluster->endpoints = NULL;
 }

@@ -172,6 +172,10 @@ void door_degrade_end(struct door_call *call);
 /* False: error says why. door_endpoints_close must follow either way. */
 bool door_endpoints_open(struct door *door, struct buf *error);
 void door_endpoints_close(struct door *door);
+/* The part of door_visit_under_way for the connects that hang. */
+void door_endpoints_visit(const struct door *door, uint64_t now_ns,
+                          void (*visit)(void *context, const struct journal_row *row),
+                          void *context);
 /* The rules for the Region's clients have changed. */
 void door_endpoints_update(struct door *door, const struct region_process *region);
 

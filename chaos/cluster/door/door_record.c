@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/cluster/door/door_record.h"
 
+#include "chaos/cluster/door/door_endpoint.h"
 #include "chaos/verdict/journal/body.h"
 #include "chaos/verdict/journal/outline.h"
 #include "chaos/verdict/journal/quality.h"
@@ -67,6 +68,13 @@ bool door_is_for_cloudwatch(const struct http_request *request)
     return cloudwatch_is_asked(&api);
 }
 
+static void note_endpoint(const struct http_request *request, struct journal_row *row)
+{
+    bool timed = http_request_header(request, journal_work_header_names[WORK_WAITED]).len > 0 &&
+                 !(row->work.ignored >> WORK_WAITED & 1);
+    row->endpoint = timed ? JOURNAL_AT_ENDPOINT_TIMED : JOURNAL_AT_ENDPOINT;
+}
+
 void door_record_begin(struct door_recorder *recorder, const struct exchange *exchange,
                        uint16_t region, uint32_t region_index, struct door_record *ret)
 {
@@ -78,6 +86,9 @@ void door_record_begin(struct door_recorder *recorder, const struct exchange *ex
     ret->to_count = !ret->row.loader;
     ret->row.start_ns = uv_hrtime();
     ret->row.region = region;
+    const struct door_listener_config *listener = door_listener_of(exchange);
+    bool at_endpoint = listener != NULL && listener->region != NULL && region != REGION_ID_NONE;
+    recorder->endpoints_used |= (uint64_t)at_endpoint << region_index;
     if (recorder->writer == NULL)
         return;
     recorder->requests += !ret->row.loader;
@@ -96,6 +107,8 @@ void door_record_begin(struct door_recorder *recorder, const struct exchange *ex
         else
             journal_work_take_header(&ret->row.work, header);
     }
+    if (at_endpoint)
+        note_endpoint(request, &ret->row);
 }
 
 void door_record_leave(struct door_record *record)

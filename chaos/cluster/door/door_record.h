@@ -35,6 +35,7 @@ struct door_recorder {
     struct journal_writer *writer; /* NULL: nothing is recorded */
     uint64_t requests;             /* that have begun, but for the table loader's */
     uint64_t sample_ns;            /* from then on the next sample may be asked for */
+    uint64_t endpoints_used;       /* bits: the Regions whose endpoints have had a request */
     struct door_counter counter;
     const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
     bool expects_guests;     /* see door_guest.h */

@@ -114,6 +114,8 @@ static void add_line(struct listing *table, const json_t *string)
     if (subject.item != NULL && subject.item_count > 1)
         buf_printf(&key, " and %zu more", subject.item_count - 1);
     write_result(line, &subject, &result);
+    bool unreached =
+        json_has_text(line, "endpoint", "connect") || json_has_text(line, "endpoint", "lookup");
     /* A start may lie before the zero, and the client's wait ends when it leaves. */
     uint64_t start_ns = (uint64_t)json_get_integer(line, "start_ns");
     json_int_t end_ns = json_get_integer(line, "end_ns"),
@@ -123,7 +125,7 @@ static void add_line(struct listing *table, const json_t *string)
         text_duration((uint64_t)(left_ns != 0 && left_ns < end_ns ? left_ns : end_ns) - start_ns);
     add_row(table,
             (const char *[]){start.text, took.text, json_get_text_or(line, "region", ""),
-                             json_get_text_or(line, "operation", ""),
+                             json_get_text_or(line, unreached ? "endpoint" : "operation", ""),
                              json_get_text_or(subject.table, "name", ""), buf_text(&key),
                              buf_text(&result),
                              json_get_text_or(line, "unit", json_get_text_or(line, "trace", ""))});

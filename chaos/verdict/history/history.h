@@ -142,6 +142,7 @@ struct history_op {
     uint8_t peers;
     uint8_t region;       /* whose endpoint was asked: its index in the scenario's list */
     uint8_t forwarded_to; /* 1 + the index of the home that made the write instead; 0: none */
+    uint8_t home;         /* 1 + the index of the home of the item that it writes; 0: none */
     uint8_t kind, outcome, reason, saw;      /* the enums above */
     uint8_t role;                            /* enum history_role */
     uint8_t action;                          /* enum history_action */
@@ -161,6 +162,9 @@ struct history_op {
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The
      * history has only those that were bad or hung. */
     bool probe : 1;
+    bool connect : 1, lookup : 1; /* the probe is no request: it has not reached the endpoint */
+    bool at_endpoint : 1;         /* of its Region, where connecting can fail */
+    bool timed : 1;               /* there, it has told how long its work had waited */
 };
 
 /* Whether it was refused as the program's own mistake. No further try would fare better. */

@@ -14,7 +14,8 @@
     X(PROXY_FAULT, "proxy_fault") /* one was disabled, or had another toxic */                     \
     X(CLOCK_STEP, "clock_step")   /* the wall clock jumped by amount_ns, as in a suspend */        \
     X(STALL, "stall")             /* the harness did not run for at least amount_ns */             \
-    X(REFILL, "refill")           /* the Region had lost its store, and lacked a table */
+    X(REFILL, "refill")           /* the Region had lost its store, and lacked a table */          \
+    X(UNREACHABLE, "unreachable") /* connecting to the Region's endpoint failed */
 
 #define INCIDENT_ENUMERATOR(name, text) INCIDENT_##name,
 enum incident_kind { INCIDENT_KINDS(INCIDENT_ENUMERATOR) INCIDENT_KIND_COUNT };

@@ -14,6 +14,7 @@ enum {
     STORED_STRUCK = 0x08
 };                                                        /* bits beside the outcome */
 enum { STORED_WORK = 1 << 30, STORED_DROPPED = 1 << 29 }; /* bits beside tail_len */
+enum { STORED_ENDPOINT = 1 << 26 }; /* times enum journal_endpoint, below those */
 
 struct __attribute__((packed)) stored_row {
     uint64_t start_ns, end_ns, call;
@@ -85,7 +86,7 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
         .call = row->call,
         .connection = row->connection,
         .tail_len = (uint32_t)tail.len | (has_work(&row->work) ? STORED_WORK : 0) |
-                    (row->dropped ? STORED_DROPPED : 0),
+                    (row->dropped ? STORED_DROPPED : 0) | row->endpoint * STORED_ENDPOINT,
         .status = row->status,
         .region = (uint8_t)row->region,
         .attempt = row->attempt,
@@ -181,14 +182,16 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
         return false;
     bool loader = stored.outcome & STORED_LOADER, statement = stored.outcome & STORED_STATEMENT;
     bool struck = stored.outcome & STORED_STRUCK;
+    uint32_t endpoint =
+        (stored.tail_len & ~(uint32_t)(STORED_WORK | STORED_DROPPED)) / STORED_ENDPOINT;
     stored.outcome &= STORED_STRUCK - 1;
-    if (stored.outcome > STORED_RESET ||
-        ((loader || struck || statement || (digest | token) != 0 || has_work(&work)) &&
+    if (endpoint >= JOURNAL_ENDPOINT_COUNT || stored.outcome > STORED_RESET ||
+        ((loader || struck || statement || (digest | token | endpoint) != 0 || has_work(&work)) &&
          stored.outcome == STORED_RESET) ||
         (statement && statement_called_for((enum op_kind)stored.kind) == OP_KIND_COUNT) ||
         stored.kind > OP_KIND_COUNT || stored.region > REGION_ID_MAX ||
         stored.start_ns > stored.end_ns || stored.end_ns > INT64_MAX ||
-        !bytes_take(from, stored.tail_len & ~(uint32_t)(STORED_WORK | STORED_DROPPED), &tail))
+        !bytes_take(from, stored.tail_len % STORED_ENDPOINT, &tail))
         return false;
     if (stored.outcome != JOURNAL_DONE && stored.outcome != STORED_RESET &&
         (!take_copy(from, &rest, sizeof(rest)) || rest.left_ns > stored.end_ns ||
@@ -208,6 +211,7 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
                                         .kind = (enum op_kind)stored.kind,
                                         .statement = statement,
                                         .outcome = (enum journal_outcome)stored.outcome,
+                                        .endpoint = (enum journal_endpoint)endpoint,
                                         .work = work,
                                         .request = request,
                                         .request_len = rest.request_len,

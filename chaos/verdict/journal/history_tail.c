@@ -170,7 +170,9 @@ static void add_reported_item(struct request *request, uint32_t table, const str
     }
     if (op_effect_writes(reported->effect) && request->writes)
         note_written(request, reported, mode_of(in), op, index);
-    uint8_t writer;
+    uint8_t writer, home;
+    if (journal_find_region(builder, (uint16_t)reported->home, &home))
+        op->home = (uint8_t)(home + 1);
     if (in->mode == TABLE_EVENTUAL && reported->version.origin != request->row->region &&
         journal_find_region(builder, reported->version.origin, &writer))
         op->forwarded_to = (uint8_t)(writer + 1);

@@ -20,6 +20,8 @@ const char *const journal_outcome_words[] = {"done", "untold", "not_done", "unkn
 const char *const journal_gap_words[] = {"full", "missing", "open", NULL};
 static const char *const effect_words[] = {"none", "read", "check", "put", "delete", NULL};
 static const char *const action_words[] = {"none", "put", "update", "delete", NULL};
+static const char *const endpoint_words[] = {"",        "request", "timed_request",
+                                             "connect", "lookup",  NULL};
 static const char *const grade_words[] = {"good", "bad", "neither", NULL};
 static const char *const mode_words[] = {"regional", "eventual", "strong", NULL};
 
@@ -129,6 +131,8 @@ static void write_item(struct buf *to, const struct line_item *listed, enum qual
     if (listed->from_request)
         return;
     write_flag(to, "conditional", item->conditional);
+    if (item->home != REGION_ID_NONE)
+        write_text(to, "home", bytes_text(region_id_name((uint16_t)item->home)));
     if (item->paths.len > 0)
         write_hex(to, "paths", item->paths);
     write_text(to, "effect", bytes_text(effect_words[item->effect]));
@@ -205,6 +209,7 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail,
     write_number(to, "digest", row->digest);
     write_number(to, "token", row->token);
     write_number(to, "attempt", row->attempt);
+    write_text(to, "endpoint", bytes_text(endpoint_words[row->endpoint]));
     write_work(to, &row->work);
     write_flag(to, "loader", row->loader);
     write_flag(to, "maybe_read", row->reset_ns != 0);
@@ -346,6 +351,7 @@ static void read_action(struct object *object, struct tail_item *ret)
     if (json_object_get(object->json, "action") != NULL)
         ret->action = (enum tail_action)get_word(object, "action", action_words);
     ret->digest = (uint32_t)get_number(object, "digest", UINT32_MAX);
+    ret->home = region_id_find(get_text(object, "home", SIZE_MAX));
     ret->conditional = get(object, "conditional", JSON_TRUE) != NULL;
     struct bytes hex = get_text(object, "paths", (size_t)2 * TAIL_PATHS_MAX * TAIL_PATH_LEN);
     uint8_t *paths = arena_alloc(&object->parse->arena, hex.len / 2);
@@ -461,6 +467,7 @@ static void read_row(struct object *object, struct journal_row *ret)
     ret->digest = (uint32_t)get_number(object, "digest", UINT32_MAX);
     ret->token = (uint32_t)get_number(object, "token", UINT32_MAX);
     ret->attempt = (uint8_t)get_number(object, "attempt", UINT8_MAX);
+    ret->endpoint = (enum journal_endpoint)get_word(object, "endpoint", endpoint_words);
     read_work(object, &ret->work);
     ret->loader = get(object, "loader", JSON_TRUE) != NULL;
     if (get(object, "maybe_read", JSON_TRUE) != NULL && ret->left_ns != 0) {

@@ -19,6 +19,16 @@ enum journal_outcome {
 
 enum { JOURNAL_REQUEST_MAX = 64 * 1024, JOURNAL_OUTLINE_MAX = 448 * 1024 };
 
+/* What a row has to do with its Region's endpoint. Blocks store these numbers. */
+enum journal_endpoint {
+    JOURNAL_NO_ENDPOINT,
+    JOURNAL_AT_ENDPOINT,
+    JOURNAL_AT_ENDPOINT_TIMED, /* and it has x-tidemark-waited, if only with 0 */
+    JOURNAL_CONNECT,           /* it is no request, but a connect whose packets were dropped */
+    JOURNAL_LOOKUP,            /* it is no request, but a lookup of the name that failed */
+    JOURNAL_ENDPOINT_COUNT
+};
+
 struct body_targets;
 
 /* Times are CLOCK_MONOTONIC of the door's process. */
@@ -38,6 +48,7 @@ struct journal_row {
     enum op_kind kind;   /* OP_KIND_COUNT: none that is served */
     bool statement;      /* it came as PartiQL, and `kind` is the operation that it stands for */
     enum journal_outcome outcome;
+    enum journal_endpoint endpoint;
     struct journal_work work;
     /* The beginning of the request's body, if the outcome is UNKNOWN, or if it is NOT_DONE and the
      * tail names no item. */
@@ -55,6 +66,11 @@ struct journal_row {
 static inline bool journal_row_is_maybe_read(const struct journal_row *row)
 {
     return row->reset_ns != 0 || (row->outcome == JOURNAL_UNTOLD && row->left_ns > row->end_ns);
+}
+
+static inline bool journal_row_is_request(const struct journal_row *row)
+{
+    return row->endpoint < JOURNAL_CONNECT;
 }
 
 /* The operation that the client named. */

@@ -119,8 +119,10 @@ void journal_tally_row(struct journal_tally *tally, const struct journal_row *ro
         tally->loaded |= writes;
         return;
     }
-    tally->requests++;
     tally->asked_id_set |= region_id_valid(row->region) ? UINT64_C(1) << row->region : 0;
+    if (!journal_row_is_request(row))
+        return;
+    tally->requests++;
     count_unknown(&tally->unknown_regions, TALLY_UNKNOWN_REGION, row, tail->message);
     count_unknown(&tally->unknown_services, TALLY_UNKNOWN_SERVICE, row, tail->message);
     for (unsigned rest = row->work.ignored; rest != 0; rest &= rest - 1)

@@ -117,6 +117,8 @@ NOTE(ERRORS, FIGURE, "Errors", "{-count}Of {requests} request[|s],< {failed_writ
      "read[|s] hung,>< {throttled} [was|were] throttled,>< {waiting} [is|are] still waiting,>"
      "< over {duration}>.")
 NOTE(NO_RETRY, FIGURE, "Errors", "{count} failed write[|s] had no retry.")
+NOTE(FAILED_CONNECTS, FIGURE, "Errors", "{count} connect[|s] got no answer.")
+NOTE(FAILED_LOOKUPS, FIGURE, "Errors", "{count} DNS lookup[|s] failed.")
 NOTE(FAILED_CALLS, FIGURE, "Errors", "{count} call[|s] such as DescribeTable failed.")
 NOTE(UNJUDGED_ERRORS, FIGURE, "Errors", "{count} request[|s] to unjudged tables failed.")
 NOTE(UNPROCESSED, WARNING, "Errors", "Batches left {count} item[|s] unprocessed.")
@@ -296,6 +298,15 @@ DOUBT(PERHAPS_OUTAGE,
 DOUBT(PERHAPS_HELD, "A read< of table {table}> failed, so the program may have held back a write.",
       "Retry the read in another Region. If it is a health check, name the other tables: with "
       "`report --table`, `drill --judge` or `workload.tables`.")
+DOUBT(PERHAPS_CONNECTING, "Table {table} had a pause while an endpoint was unreachable. The "
+      "program may have been idle, or trying to connect.", "If it was trying, shorten its connect "
+      "timeout and its retries. If the table is idle, name the other tables: with `report "
+      "--table`, `drill --judge` or `workload.tables`.")
+DOUBT(TABLE_SHARED, "Several Regions took writes to table {table}, which may hide a writer that "
+      "could not connect.", "Give the table home rules that its writes follow, or send "
+      "`x-tidemark-waited` with each request.")
+DOUBT(CONNECT_HUNG, "A connect hung, and a write may have waited for it.",
+      "Give each client a short connect timeout.")
 DOUBT(WAIT_OF_PARTNER, "The program waited for table {table}, and then wrote both tables in one "
       "transaction.", "Name each piece of work in the header x-tidemark-unit.")
 #define NO_FAILOVER " The program has no failover, or the outage (--for) was too short."
@@ -303,6 +314,8 @@ DOUBT(WAIT_OF_PARTNER, "The program waited for table {table}, and then wrote bot
     "purpose, name it in `--no-failover=TABLE` or `workload.no_failover`."
 DOUBT(TABLE_STAYED, "While {region} was stopped, requests to table {table} failed, and no other "
       "Region took a write to it." NO_FAILOVER, ON_PURPOSE)
+DOUBT(PERHAPS_STAYED, "While the endpoint of {region} was unreachable, no other Region took its "
+      "writes to table {table}. The table is idle, or has no failover.", ON_PURPOSE)
 DOUBT(HOME_STAYED, "While {region} was stopped, no other Region took a write to its items of table "
       "{table}." NO_FAILOVER, ON_PURPOSE)
 DOUBT(WRITES_STAYED, "In {region}, writes to table {table} failed without a retry until the "

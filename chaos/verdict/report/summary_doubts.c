@@ -140,13 +140,11 @@ static json_t *explain_no_write(struct summary *summary)
 
 /* ---- Times ---- */
 
-/* Names the table of the wait's first request; or returns NULL. */
 static const char *table_of(const struct failover_wait *wait)
 {
     const struct versions *versions = wait->history->versions;
-    return versions != NULL && wait->from.op->table != HISTORY_TABLE_NONE
-               ? versions->names[wait->from.op->table].text
-               : NULL;
+    uint16_t table = wait->from.op != NULL ? wait->from.op->table : wait->from.stop.table;
+    return versions != NULL && table != HISTORY_TABLE_NONE ? versions->names[table].text : NULL;
 }
 
 /* Another Region is no help while a strong table has no leader. */
@@ -167,6 +165,7 @@ static void explain_failover(struct summary *summary, const char *table)
     static const enum note_code doubts[] = {[FAILOVER_PERHAPS_RETRY] = NOTE_PERHAPS_RETRY,
                                             [FAILOVER_PERHAPS_IDLE] = NOTE_PERHAPS_IDLE,
                                             [FAILOVER_PERHAPS_OUTAGE] = NOTE_PERHAPS_OUTAGE,
+                                            [FAILOVER_CONNECT_HUNG] = NOTE_CONNECT_HUNG,
                                             [FAILOVER_WAITING] = NOTE_STILL_WAITING,
                                             [FAILOVER_ENDS_LATER] = NOTE_ENDED_LATER,
                                             [FAILOVER_OF_NO_TABLE] = NOTE_WAIT_OF_NO_TABLE,
@@ -185,6 +184,10 @@ static void explain_failover(struct summary *summary, const char *table)
         note_add(summary, NOTE_NO_WRITE_SINCE, most->from.op == NULL);
     else if (most->doubt == FAILOVER_PERHAPS_HELD)
         note_add(summary, NOTE_PERHAPS_HELD, table_of(most));
+    else if (most->doubt == FAILOVER_PERHAPS_CONNECTING)
+        note_add(summary, NOTE_PERHAPS_CONNECTING, table_of(most));
+    else if (most->doubt == FAILOVER_TABLE_SHARED)
+        note_add(summary, NOTE_TABLE_SHARED, table_of(most));
     else if (most->doubt == FAILOVER_OF_PARTNER)
         note_add(summary, NOTE_WAIT_OF_PARTNER, table_of(most));
     else if (most->doubt != FAILOVER_SURE)
@@ -211,9 +214,10 @@ static void explain_outage(struct summary *summary, const char *table)
                  region);
     else
         note_add(summary,
-                 worst->conduct == FAILOVER_HOME_STAYED ? NOTE_HOME_STAYED
-                 : worst->conduct == FAILOVER_GAVE_UP   ? NOTE_WRITES_STAYED
-                                                        : NOTE_TABLE_STAYED,
+                 worst->conduct == FAILOVER_HOME_STAYED      ? NOTE_HOME_STAYED
+                 : worst->conduct == FAILOVER_PERHAPS_STAYED ? NOTE_PERHAPS_STAYED
+                 : worst->conduct == FAILOVER_GAVE_UP        ? NOTE_WRITES_STAYED
+                                                             : NOTE_TABLE_STAYED,
                  region, outcome->versions->names[worst->table].text);
 }
 

@@ -13,8 +13,9 @@ struct requests {
     uint64_t count, bad;
     uint64_t failed[2], hung[2]; /* of reads, and of writes */
     uint64_t throttled, waiting;
-    uint64_t probes;          /* bad calls without items, which are not in `count` */
-    uint64_t calm, calm_good; /* outside of faults */
+    uint64_t probes;            /* bad calls without items, which are not in `count` */
+    uint64_t connects, lookups; /* of these */
+    uint64_t calm, calm_good;   /* outside of faults */
 };
 
 static bool is_struck(const struct outcome *outcome, uint64_t at_ns, uint32_t *last)
@@ -39,6 +40,8 @@ static struct requests count_requests(const struct outcome *outcome, const struc
         const struct history_op *op = &history->ops[i];
         bool good = history_is_good(op);
         all.probes += op->probe && !good;
+        all.connects += op->probe && op->connect;
+        all.lookups += op->probe && op->lookup;
         if (!history_is_request(op))
             continue;
         uint32_t calm = is_struck(outcome, op->intended_ns, &last) ? 0 : history_requests_of(op);
@@ -75,7 +78,9 @@ static void add_errors(struct summary *summary)
              outcome_is_program(outcome)
                  ? outcome->failover.unretried - outcome->failover.perhaps_retried
                  : 0);
-    note_add(summary, NOTE_FAILED_CALLS, all.probes);
+    note_add(summary, NOTE_FAILED_CONNECTS, all.connects);
+    note_add(summary, NOTE_FAILED_LOOKUPS, all.lookups);
+    note_add(summary, NOTE_FAILED_CALLS, all.probes - all.connects - all.lookups);
     note_add(summary, NOTE_UNJUDGED_ERRORS, numbers_since(all.bad, with_unjudged));
     note_add(summary, NOTE_UNPROCESSED, evidence->tally.unprocessed);
     /* Where nothing was done, that nothing went wrong says little. */

@@ -38,6 +38,8 @@ static struct mark_details details_of(const struct outcome *outcome, const struc
     found.region = facts_region(outcome, op->region);
     found.operation = op->operation != 0 ? op_name((enum op_kind)(op->operation - 1))
                                          : history_kind_text((enum history_kind)op->kind);
+    if (op->connect || op->lookup)
+        found.operation = op->connect ? "connect" : "lookup";
     if (versions != NULL && op->key != HISTORY_KEY_NONE && !op->of_many)
         found.key = versions->items[op->key].key;
     found.work = lost_work(history, op);

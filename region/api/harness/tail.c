@@ -110,13 +110,15 @@ static struct tail_item item_of(struct op *op, const struct op_key *key, enum op
         item.error = API_TRANSACTION_CONFLICT;
     if (outcome == OP_OUTCOME_NOT_DONE || key->unprocessed || key->effect == OP_EFFECT_NONE)
         return item;
+    uint32_t index = (uint32_t)(key - op->keys);
     item.effect = key->effect;
+    if (op_writes(op->kind))
+        item.home = op_key_is_forwarded(op, index) ? op->routes[index].home : key->home;
     item.found = key->found;
     item.found_deleted = key->found_deleted;
     if (op_effect_writes(key->effect)) {
         item.version =
             planted(PLANT_TAIL_STALE) && !version_is_none(key->found) ? key->found : key->version;
-        uint32_t index = (uint32_t)(key - op->keys);
         item.size = op_key_is_forwarded(op, index) ? op->routes[index].written_size
                                                    : (uint32_t)item_size(key->written);
     }

@@ -9,7 +9,7 @@
  *   tail      operation u8 | error u8 | outcome u8 | flags u8 | message | count | table...
  *   table     name | flags u8 | [id 16 | mode u8] | [unprocessed] | number of items | item...
  *   item      key | partition | flags | [found 18] | [version 18 | size] | [error u8] | [paths]
- *             | [digest 4]
+ *             | [digest 4] | [home]
  *
  * Numbers are varints unless a width is given. Message, name, key and paths are length-prefixed. */
 
@@ -53,6 +53,7 @@ struct tail_item {
      * carried out all the same. BatchWriteItem: the conflict that has left it unprocessed. */
     enum api_error error;
     bool unknown;
+    uint32_t home; /* of a write: the id of its home Region; 0: no rule gives it one */
 };
 
 struct tail_table {

@@ -20,7 +20,8 @@ enum {
     ITEM_ACTION = 3 << ITEM_ACTION_SHIFT,
     ITEM_CONDITIONAL = 1 << 9,
     ITEM_DIGEST = 1 << 10,
-    ITEM_FLAGS = (1 << 11) - 1
+    ITEM_HOME = 1 << 11,
+    ITEM_FLAGS = (1 << 12) - 1
 };
 enum {
     HEAD_HAS_ITEMS = 1 << 0,
@@ -43,7 +44,7 @@ static void append_item(const struct tail_item *item, struct buf *to)
         to, item->effect | (found ? ITEM_FOUND : 0) | (item->found_deleted ? ITEM_DELETED : 0) |
                 (item->error != API_OK ? ITEM_FAILED : 0) | (item->unknown ? ITEM_UNKNOWN : 0) |
                 item->action << ITEM_ACTION_SHIFT | (item->conditional ? ITEM_CONDITIONAL : 0) |
-                (item->digest != 0 ? ITEM_DIGEST : 0));
+                (item->digest != 0 ? ITEM_DIGEST : 0) | (item->home != 0 ? ITEM_HOME : 0));
     if (found)
         version_encode(item->found, to);
     if (op_effect_writes(item->effect)) {
@@ -56,6 +57,8 @@ static void append_item(const struct tail_item *item, struct buf *to)
         buf_append_prefixed(to, item->paths);
     if (item->digest != 0)
         buf_append_be32(to, item->digest);
+    if (item->home != 0)
+        buf_append_varint(to, item->home);
 }
 
 static void append_table(const struct tail_table *table, struct buf *to)
@@ -144,6 +147,8 @@ static bool take_item(struct bytes *from, struct tail_item *ret)
     ret->conditional = flags & ITEM_CONDITIONAL;
     return (ret->action != TAIL_ACTION_UPDATE || bytes_take_prefixed(from, &ret->paths)) &&
            (!(flags & ITEM_DIGEST) || (bytes_take_be32(from, &ret->digest) && ret->digest != 0)) &&
+           (!(flags & ITEM_HOME) || (take_number(from, REGION_ID_MAX, &ret->home) &&
+                                     region_id_valid((uint16_t)ret->home))) &&
            tail_item_check(ret);
 }
 

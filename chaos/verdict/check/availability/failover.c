@@ -84,13 +84,19 @@ static struct failover_table *table_of(const struct survey *survey, uint16_t num
                                                                 : NULL;
 }
 
+static bool is_of_unreachable_table(const struct failover_wait *wait)
+{
+    return wait->doubt == FAILOVER_PERHAPS_CONNECTING || wait->doubt == FAILOVER_TABLE_SHARED;
+}
+
 /* Gives a wait to the table of its first request. A program that waits in a health check has such a
  * request for no written table, and that wait must not vanish from the tables' figures. */
 static void give_to_table(const struct survey *survey, const struct failover_wait *wait)
 {
     struct failover_table *table =
         table_of(survey, wait->from.op != NULL ? wait->from.op->table : wait->from.stop.table);
-    if (table != NULL && (table->written || wait->kind == FAILOVER_OF_REQUEST))
+    if (table != NULL &&
+        (table->written || wait->kind == FAILOVER_OF_REQUEST || is_of_unreachable_table(wait)))
         raise_bounds(&table->time, wait);
     else
         raise_wait(survey->of_no_table, wait);
@@ -143,7 +149,8 @@ void survey_note(const struct survey *survey, struct failover_wait wait)
     complete(survey, &wait);
     give_to_table(survey, &wait);
     keep_for_transactions(survey, &wait);
-    if (wait.doubt == FAILOVER_PERHAPS_HELD && survey->options->has_unjudged)
+    if ((wait.doubt == FAILOVER_PERHAPS_HELD || is_of_unreachable_table(&wait)) &&
+        survey->options->has_unjudged)
         return;
     raise_bounds(&survey->figures->time, &wait);
     if (wait.kind == FAILOVER_OF_TABLE || wait.kind == FAILOVER_OF_PROGRAM)
@@ -290,6 +297,8 @@ static void measure_waits(struct survey *survey)
         retries_measure(survey);
     if (failed || (options->program && options->fault_count > 0))
         standstills_measure(survey);
+    if (options->program && options->incidents != NULL)
+        connects_measure(survey);
     if (options->until_ns != 0)
         note_later_writes(survey);
     if (options->tables != NULL)

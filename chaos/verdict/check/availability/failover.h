@@ -10,17 +10,19 @@
  * names the requests between which it was measured. A user can check them against the journal. */
 
 #include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/history/incident.h"
 
 /* What the program did with one table while a Region was stopped. The gravest comes last. */
 enum failover_conduct {
     FAILOVER_UNTRIED,
-    FAILOVER_MOVED,        /* another Region acknowledged a write */
-    FAILOVER_IDLE,         /* of no table: the program tried no write at all */
-    FAILOVER_USERS_STAYED, /* the users of a service had errors there to the end; the judge finds
-                              that */
-    FAILOVER_HOME_STAYED,  /* no item of that home was written elsewhere; likewise */
-    FAILOVER_GAVE_UP,      /* writes failed there without a retry until the last second */
-    FAILOVER_STAYED        /* it tried, and no other Region acknowledged a write */
+    FAILOVER_MOVED,          /* another Region acknowledged a write */
+    FAILOVER_IDLE,           /* of no table: the program tried no write at all */
+    FAILOVER_PERHAPS_STAYED, /* it may have tried to connect, and wrote in no other Region */
+    FAILOVER_USERS_STAYED,   /* the users of a service had errors there to the end; the judge finds
+                                that */
+    FAILOVER_HOME_STAYED,    /* no item of that home was written elsewhere; likewise */
+    FAILOVER_GAVE_UP,        /* writes failed there without a retry until the last second */
+    FAILOVER_STAYED          /* it tried, and no other Region acknowledged a write */
 };
 
 struct failover_outage {
@@ -40,7 +42,10 @@ struct failover_options {
     uint32_t table_count;
     uint64_t until_ns; /* of --until: the history has later writes as evidence. Else 0 */
     uint64_t since_ns; /* of --since; else 0 */
-    bool has_unjudged; /* of its tables; range 4 then counts only for each table's own time */
+    const struct incidents *incidents; /* for the times at which connects failed; may be NULL */
+    uint64_t judged_until_ns;          /* later incidents do not count */
+    bool ran_to_the_end; /* the program, until then. Else it ended with its last request */
+    bool has_unjudged;   /* of its tables; a table that may be idle then has only its own time */
     /* Called for each table that was tried in an outage, and once for the outage without a table.
      * May be NULL. */
     void (*on_outage)(void *context, struct failover_outage outage);
@@ -59,17 +64,20 @@ enum failover_kind {
 /* Why a time counts only towards the upper bound, or why there is none. */
 enum failover_doubt {
     FAILOVER_SURE,
-    FAILOVER_PERHAPS_RETRY,  /* range 1 */
-    FAILOVER_PERHAPS_IDLE,   /* ranges 2 and 5 */
-    FAILOVER_PERHAPS_OUTAGE, /* range 3 */
-    FAILOVER_PERHAPS_HELD,   /* range 4 */
-    FAILOVER_OF_PARTNER,     /* of one table: another table of its transaction waited */
-    FAILOVER_NO_WRITE,       /* none has followed the beginning of wait 3 */
-    FAILOVER_WAITING,        /* a client still waits for its answer */
-    FAILOVER_ENDS_LATER,     /* it may go on after until_ns */
-    FAILOVER_OF_NO_TABLE,    /* of one table: the program waited, and not for a written table */
-    FAILOVER_CUT_OFF,        /* the wait may be older than the history; the judge finds that */
-    FAILOVER_UNJUDGED        /* a table outside workload.tables waited; likewise */
+    FAILOVER_PERHAPS_RETRY,      /* range 1 */
+    FAILOVER_PERHAPS_IDLE,       /* ranges 2 and 5 */
+    FAILOVER_PERHAPS_OUTAGE,     /* range 3 */
+    FAILOVER_PERHAPS_HELD,       /* range 4 */
+    FAILOVER_PERHAPS_CONNECTING, /* a table had no success while connects failed */
+    FAILOVER_TABLE_SHARED,       /* other Regions' writers may hide such a time */
+    FAILOVER_CONNECT_HUNG,
+    FAILOVER_OF_PARTNER,  /* of one table: another table of its transaction waited */
+    FAILOVER_NO_WRITE,    /* none has followed the beginning of wait 3 */
+    FAILOVER_WAITING,     /* a client still waits for its answer */
+    FAILOVER_ENDS_LATER,  /* it may go on after until_ns */
+    FAILOVER_OF_NO_TABLE, /* of one table: the program waited, and not for a written table */
+    FAILOVER_CUT_OFF,     /* the wait may be older than the history; the judge finds that */
+    FAILOVER_UNJUDGED     /* a table outside workload.tables waited; likewise */
 };
 
 /* The start or the end of a request or of a stop. All zero: the wait has no end. */

@@ -101,6 +101,8 @@ void item_waits_measure(const struct survey *survey, struct item_requests writes
 void units_measure(const struct survey *survey);
 /* standstills.c: waits 2 and 3, and ranges 2 to 5. It needs `unretried` and `served`. */
 void standstills_measure(const struct survey *survey);
+/* connects.c: the waits that failed connects may hide. It calls options.on_outage too. */
+void connects_measure(const struct survey *survey);
 /* outages.c: calls options.on_outage. It needs the same. */
 void outages_measure(const struct survey *survey);
 

@@ -1,0 +1,107 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""The failover time of programs whose connects fail at a Region's endpoint."""
+
+import json
+import socket
+import subprocess
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, Client, Cluster, item, main, wait_until
+from lib.drill import PASS, UNKNOWN
+
+BROKEN = 4
+TABLE = {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST",
+         "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+         "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
+         "Replicas": [{"RegionName": USA}, {"RegionName": EUROPE}]}
+
+
+class DroppedPackets(unittest.TestCase):
+    def play(self, connect_timeout, homes, rules):
+        """Returns the exit code and the report, which a recheck must repeat."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "orders.json").write_text(json.dumps(TABLE))
+        (folder / "cluster.json").write_text(json.dumps({
+            "regions": [USA, EUROPE], "durability": "os", "tables": ["orders.json"],
+            **({"homes": {"orders": {"rules": rules}}} if rules else {})}))
+        (folder / "run.json").write_text(json.dumps({
+            "name": "dropped", "cluster": {"config": "cluster.json"}, "expect": {"failover": "<=2s"},
+            "workload": {"exec": [sys.executable, f"{PROGRAMS}/connecting_program.py", connect_timeout, *homes]},
+            "phases": [{"until": {"writes": 20}},
+                       {"for": "5s", "faults": [{"at": "0s", "do": "client.block", "region": USA, "how": "blackhole"}]}]
+        }))
+        first, again = (subprocess.run([TIDEMARK, "chaos", *words], cwd=folder, capture_output=True, text=True,
+                                       timeout=3 * DEADLINE, check=False)
+                        for words in (["run", "run.json", "--out=out"], ["recheck", "out", "--out=again"]))
+        self.assertIn(first.returncode, (PASS, UNKNOWN, BROKEN), first)
+        report = notes.of_run(folder / "out")
+        notes.check_explained(report)
+        self.assertEqual((again.returncode, notes.of_run(folder / "again")), (first.returncode, report))
+        return first.returncode, report
+
+    def test_boto3_needs_a_short_connect_timeout(self):
+        both, rules = [USA, EUROPE], ["pk={region}#*"]
+        cases = [("60", [USA], None, BROKEN, None),
+                 ("60", both, None, UNKNOWN, "table_shared"),
+                 ("60", both, rules, UNKNOWN, "perhaps_connecting"),
+                 ("0.2", [USA], None, PASS, None),
+                 ("0.2", both, rules, PASS, None)]
+        with ThreadPoolExecutor(len(cases)) as pool:
+            results = list(pool.map(lambda case: self.play(*case[:3]), cases))
+        for (*case, expected, doubt), (code, report) in zip(cases, results):
+            with self.subTest(case):
+                self.assertEqual(code, expected, report["verdict"])
+                notes.one(report, "failed_connects")
+                if doubt:
+                    self.assertIn(doubt, notes.doubts(report, "failover"))
+
+
+class Live(unittest.TestCase):
+    def setUp(self):
+        self.cluster = self.enterContext(Cluster((USA, EUROPE)))
+        self.do = self.cluster.command
+        self.cluster.make_global("orders")
+        self.usa, self.europe = (Client(region, self.cluster.endpoint_port(region)) for region in (USA, EUROPE))
+
+    def test_an_idle_table_is_named_and_can_be_left_out(self):
+        self.usa.put(self.cluster.make_global("prices"), pk="a")
+        self.usa.put("orders", pk="a")
+        self.do("fault", "client.block", f"region={USA}", "how=refuse")
+        self.europe.put("orders", pk="b")
+        notes.one(self.do("report", "--json", "--failover=10m", status=UNKNOWN), "perhaps_connecting", table="prices")
+        self.do("report", "--failover=10m", "--table=orders")
+
+    def test_a_shared_table_needs_requests_that_tell_their_waits(self):
+        def put(client):
+            client.call("PutItem", {"x-tidemark-waited": "0"}, TableName="orders", Item=item(pk=client.region))
+
+        put(self.usa)
+        put(self.europe)
+        self.do("fault", "client.block", f"region={USA}", "how=refuse")
+        put(self.europe)
+        self.do("report", "--failover=10m")
+        self.europe.put("orders", pk="b")
+        notes.one(self.do("report", "--json", "--failover=10m", status=UNKNOWN), "table_shared", table="orders")
+
+    def test_a_connect_counts_while_it_hangs(self):
+        def is_the_longest_wait():
+            self.europe.put("orders", pk="b")
+            return "connect_hung" in notes.doubts(self.do("report", "--json"), "failover")
+
+        self.usa.put("orders", pk="a")
+        self.do("fault", "client.block", f"region={USA}", "how=blackhole")
+        with socket.socket() as hanging:
+            hanging.setblocking(False)
+            hanging.connect_ex(("127.0.0.1", self.usa.port))
+            wait_until("the connect is the longest wait", is_the_longest_wait)
+        wait_until("the journal has it", lambda: " connect " in self.do("journal"))
+
+
+if __name__ == "__main__":
+    main()

@@ -106,7 +106,7 @@ static void measure_failover(struct outcome *outcome, const struct history *hist
     options.since_ns = outcome->evidence->recent ? outcome->evidence->began_ns : 0;
     options.incidents = &outcome->evidence->incidents;
     options.judged_until_ns = until_ns;
-    options.ran_to_the_end = !outcome->evidence->unscripted && !outcome->evidence->exited;
+    options.ran_to_the_end = !outcome->evidence->unscripted;
     options.has_unjudged = history != &outcome->history;
     options.on_outage =
         options.has_unjudged || outcome->tables == NULL ? NULL : measure_note_outage;

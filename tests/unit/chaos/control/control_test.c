@@ -241,9 +241,9 @@ static void a_region_that_was_told_to_lag_says_so(void **state)
         render_status,
         "{\"regions\":[{\"name\":\"a\",\"kind\":\"region\",\"state\":\"running\","
         "\"address\":\"x\",\"pid\":1,\"conflicts\":0,\"isolated\":true,"
-        "\"index_delay_ms\":5,\"transaction_hold_ms\":7}]}",
-        "REGION  KIND    STATE    ADDRESS  PID  CONFLICTS\n"
-        "a       region  running  x        1    0          isolated, indexes 5 ms late, "
+        "\"endpoint\":\"y\",\"index_delay_ms\":5,\"transaction_hold_ms\":7}]}",
+        "REGION  KIND    STATE    ADDRESS  PID  CONFLICTS  ENDPOINT\n"
+        "a       region  running  x        1    0          y         isolated, indexes 5 ms late, "
         "transactions held 7 ms\n");
 }
 

@@ -17,7 +17,7 @@ struct story {
 
 struct shown { /* the table orders, with one partition */
     int count; /* of HOME's writes in EPOCH */
-    bool alone, partial, strong, refilled, removed, absent, split, loading;
+    bool alone, partial, strong, refilled, removed, absent, split, loading, has_item;
 };
 
 static json_t *status_of(uint8_t region, struct shown shown)
@@ -34,6 +34,7 @@ static json_t *status_of(uint8_t region, struct shown shown)
         json_object_set_new(table, "id", json_string("fedcba9876543210fedcba9876543210"));
     }
     json_object_set_new(table, "loading", json_boolean(shown.loading));
+    json_object_set_new(table, "items", json_integer(shown.has_item));
     if (shown.alone)
         json_object_del(table, "replicas");
     if (!shown.absent)
@@ -292,9 +293,25 @@ static void test_restored_table_counts_once_it_is_whole(void **state)
     free_run(&story.made);
 }
 
+static void test_items_in_the_first_answer(void **state)
+{
+    (void)state;
+    for (uint64_t storeless = 0; storeless < 2; storeless++) {
+        struct story story;
+        begin(&story);
+        story.replicas.storeless = storeless << HOME;
+        hear(&story, HOME, (struct shown){.count = 1, .alone = true, .has_item = true});
+        replica_history_conclude(&story.replicas, BOTH, &story.made.evidence);
+        assert_int_equal(story.made.evidence.tables[0].final.began_with_items, !storeless);
+        replica_history_deinit(&story.replicas);
+        free_run(&story.made);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_items_in_the_first_answer),
         cmocka_unit_test(test_last_answer_of_the_survivor),
         cmocka_unit_test(test_replica_removed_with_its_writes),
         cmocka_unit_test(test_numbers_given_twice),

@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/door/door_endpoint.h"
 #include "chaos/inject/inject_internal.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -134,6 +135,19 @@ static void rule_changed(struct fault *fault)
     }
 }
 
+/* Nothing counts refused connects, so it is enough that clients were using the endpoint. */
+static bool has_closed_endpoint(struct fault *fault)
+{
+    const struct scenario_fault *spec = fault->active.spec;
+    bool refuses = spec->verb == VERB_DNS_FAIL ||
+                   (spec->verb == VERB_CLIENT_BLOCK &&
+                    (spec->how == SCENARIO_CUT || spec->how == SCENARIO_REFUSE));
+    for (struct fault_target *target = NULL; refuses && fault_next_target(fault, &target);)
+        if (door_endpoint_was_used(target->region))
+            return true;
+    return false;
+}
+
 static void rule_evidence(struct fault *fault)
 {
     enum scenario_verb verb = fault->active.spec->verb;
@@ -143,6 +157,11 @@ static void rule_evidence(struct fault *fault)
         take_door_hits(fault, target);
         hits += fault->hits[i].now + fault->hits[i].before + fault->hits[i].door;
         closed += fault->hits[i].closed_now + fault->hits[i].closed_before;
+    }
+    if (hits == 0 && has_closed_endpoint(fault)) {
+        fault_note(fault, "an endpoint that was in use refused connections");
+        active_fault_observe(&fault->active, SIGN_HIT, true);
+        return;
     }
     bool of_api = verb == VERB_API_ERROR || verb == VERB_API_THROTTLE;
     fault_note(fault, "%" PRIu64 " %s%s %s", hits,

@@ -6,33 +6,31 @@
  * these packets, and /proc lists the clients in the same network that still wait in SYN_SENT. Both
  * must be polled, so times are as exact as the polls. */
 
-#include <stdint.h>
-#include <sys/types.h>
+#include <stdbool.h>
+#include <uv.h>
 
-enum {
-    CONNECT_WATCH_MAX = 4096
-}; /* that hang at once; newer ones are followed once there is room */
+enum { CONNECT_WATCH_MAX = 4096 }; /* that hang at once; further ones count once there is room */
 
-struct hanging_connect {
-    uint64_t inode;             /* of the client's socket */
-    uint64_t first_ns, last_ns; /* of the polls that have found it */
-};
+struct connect_watch;
 
-struct connect_watch {
+/* Gets the first and the last poll that have found a connect. They are the same for one that was
+ * too short for /proc, or came from another machine. */
+typedef void connect_visitor(void *context, uint64_t first_ns, uint64_t last_ns);
+
+struct connect_watch_config {
     int fd;
     pid_t network; /* a process in the socket's network namespace; 0: ours */
-    /* A connect has ended. One that was too short or too far away for /proc has no length. */
-    void (*ended)(struct connect_watch *watch, uint64_t from_ns, uint64_t to_ns);
-    struct hanging_connect *at; /* by inode */
-    uint32_t count, cap;
-    uint32_t drops; /* the socket's count at the last poll */
+    void (*dropped)(void *context, uint32_t packets);
+    connect_visitor *ended;
+    void *context;
 };
 
-/* Returns the number of packets that the socket has dropped since the last call. */
-uint32_t connect_watch_take_drops(struct connect_watch *watch);
-/* Updates the list. `drops` is of that function, or 0 while the socket accepts connections. */
-void connect_watch_poll(struct connect_watch *watch, uint32_t drops, uint64_t now_ns);
-/* Ends all connects now, and frees the list. */
-void connect_watch_flush(struct connect_watch *watch, uint64_t now_ns);
+struct connect_watch *connect_watch_new(uv_loop_t *loop, const struct connect_watch_config *config);
+/* Says whether the socket drops packets from now on. Connects are followed until they end. */
+void connect_watch_set(struct connect_watch *watch, bool drops);
+/* Visits the connects that still hang. */
+void connect_watch_visit(const struct connect_watch *watch, connect_visitor *visit, void *context);
+/* Calls `ended` for those, and nothing later. `watch` may be NULL. */
+void connect_watch_close(struct connect_watch *watch);
 
 #endif

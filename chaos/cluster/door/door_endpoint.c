@@ -9,14 +9,11 @@
 #include <unistd.h>
 
 #include "chaos/base/os/connect_watch.h"
-#include "chaos/base/os/handle.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/door/door_internal.h"
 #include "conflict/base/alloc.h"
 
 enum { TTL_MAX = 255 };
-/* Reading /proc holds up all requests, so a pause is also this many times as long as its poll. */
-enum { POLL_MS_MIN = 50, POLL_MS_MAX = 250, POLL_PAUSE_FACTOR = 10 };
 
 /* What becomes of a new connection. Of several, the last one holds. */
 enum endpoint_state {
@@ -30,15 +27,14 @@ struct listener {
     struct list link;
     struct door_listener_config config;
     struct descriptor_claim claim;
-    struct connect_watch watch;
-    bool listens, drops;
+    struct connect_watch *watch; /* NULL: it has dropped no packets since the last reset */
+    bool listens;
 };
 
 struct door_endpoints {
     struct door *door;
     struct list listeners;
     bool down[CLUSTER_MAX]; /* the Region's process has ended, and no new one serves */
-    uv_timer_t poll;        /* while a listener drops packets, or a connect still hangs */
     char *failure;
 };
 
@@ -74,11 +70,12 @@ static void count_hits(struct door *door, const struct region_process *region,
         blocks->rules[i].hits += state_of_rule(&blocks->rules[i]) == state ? hits : 0;
 }
 
+/* The row ends now, because the journal is in the order of its ends. */
 static struct journal_row failure_row(const struct region_process *region,
                                       enum journal_endpoint what, uint64_t from_ns, uint64_t to_ns)
 {
     return (struct journal_row){from_ns,
-                                to_ns,
+                                uv_hrtime(),
                                 .left_ns = to_ns,
                                 .region = region->id,
                                 .kind = OP_KIND_COUNT,
@@ -92,41 +89,57 @@ static void record(const struct door *door, struct journal_row row)
         journal_write_row(door->recorder.writer, &row, BYTES_NONE);
 }
 
-static void on_connect_ended(struct connect_watch *watch, uint64_t from_ns, uint64_t to_ns)
+static void on_connect_ended(void *context, uint64_t first_ns, uint64_t last_ns)
 {
-    const struct region_process *region =
-        container_of(watch, struct listener, watch)->config.region;
-    record(region->cluster->endpoints->door, failure_row(region, JOURNAL_CONNECT, from_ns, to_ns));
+    const struct region_process *region = context;
+    record(region->cluster->endpoints->door,
+           failure_row(region, JOURNAL_CONNECT, first_ns, last_ns));
 }
 
-static void on_poll(uv_timer_t *timer)
+static void on_dropped(void *context, uint32_t packets)
 {
-    struct door_endpoints *endpoints = container_of(timer, struct door_endpoints, poll);
-    uint64_t now_ns = uv_hrtime();
-    bool again = false;
-    list_each_of(struct listener, listener, &endpoints->listeners) {
-        uint32_t drops = listener->drops ? connect_watch_take_drops(&listener->watch) : 0;
-        if (drops > 0)
-            count_hits(endpoints->door, listener->config.region, ENDPOINT_DROPS, drops);
-        connect_watch_poll(&listener->watch, drops, now_ns);
-        again |= listener->drops || listener->watch.count > 0;
-    }
-    uint64_t pause_ms = POLL_MS_MIN + POLL_PAUSE_FACTOR * (uv_hrtime() - now_ns) / 1000000;
-    if (again)
-        uv_timer_start(timer, on_poll, pause_ms < POLL_MS_MAX ? pause_ms : POLL_MS_MAX, 0);
+    const struct region_process *region = context;
+    count_hits(region->cluster->endpoints->door, region, ENDPOINT_DROPS, packets);
+}
+
+static void watch_connects(struct cluster *cluster, struct listener *listener, bool drops)
+{
+    const struct door_listener_config *config = &listener->config;
+    if (cluster->resetting)
+        connect_watch_close(steal(&listener->watch));
+    if (listener->watch == NULL && drops)
+        listener->watch = connect_watch_new(
+            &cluster->loop->uv,
+            &(struct connect_watch_config){config->fd, config->network, on_dropped,
+                                           on_connect_ended, config->region});
+    if (listener->watch != NULL)
+        connect_watch_set(listener->watch, drops);
+}
+
+struct row_visit {
+    const struct region_process *region;
+    uint64_t now_ns;
+    void (*visit)(void *context, const struct journal_row *row);
+    void *context;
+};
+
+static void visit_connect(void *context, uint64_t first_ns, uint64_t last_ns)
+{
+    const struct row_visit *to = context;
+    struct journal_row row = failure_row(to->region, JOURNAL_CONNECT, first_ns, last_ns);
+    row.end_ns = to->now_ns > last_ns ? to->now_ns : last_ns;
+    to->visit(to->context, &row);
 }
 
 void door_endpoints_visit(const struct door *door, uint64_t now_ns,
                           void (*visit)(void *context, const struct journal_row *row),
                           void *context)
 {
-    list_each_of(const struct listener, listener, &door->route.cluster->endpoints->listeners) {
-        for (uint32_t i = 0; i < listener->watch.count; i++) {
-            const struct journal_row row = failure_row(listener->config.region, JOURNAL_CONNECT,
-                                                       listener->watch.at[i].first_ns, now_ns);
-            visit(context, &row);
-        }
-    }
+    list_each_of(const struct listener, listener, &door->route.cluster->endpoints->listeners)
+        if (listener->watch != NULL)
+            connect_watch_visit(
+                listener->watch, visit_connect,
+                &(struct row_visit){listener->config.region, now_ns, visit, context});
 }
 
 bool door_resolve(struct door *door, const struct region_process *region)
@@ -139,9 +152,10 @@ bool door_resolve(struct door *door, const struct region_process *region)
     return false;
 }
 
-bool door_endpoint_was_used(const struct door *door, const struct region_process *region)
+bool door_endpoint_was_used(const struct region_process *region)
 {
-    return door->recorder.endpoints_used >> region->index & 1;
+    const struct door_endpoints *endpoints = region->cluster->endpoints;
+    return endpoints != NULL && endpoints->door->recorder.endpoints_used >> region->index & 1;
 }
 
 /* ---- Listeners ---- */
@@ -151,13 +165,7 @@ static int update_listener(struct door *door, struct listener *listener)
 {
     enum endpoint_state state = state_of(door, listener->config.region);
     int fd = listener->config.fd, ttl = state == ENDPOINT_DROPS ? TTL_MAX : 0;
-    if (state == ENDPOINT_DROPS && !listener->drops) {
-        (void)connect_watch_take_drops(&listener->watch); /* those of a full backlog */
-        uv_timer_start(&door->route.cluster->endpoints->poll, on_poll, POLL_MS_MIN, 0);
-    }
-    listener->drops = state == ENDPOINT_DROPS;
-    if (door->route.cluster->resetting)
-        connect_watch_flush(&listener->watch, uv_hrtime());
+    watch_connects(door->route.cluster, listener, state == ENDPOINT_DROPS);
     (void)setsockopt(fd, IPPROTO_IPV6, IPV6_MINHOPCOUNT, &ttl, sizeof(ttl));
     if (setsockopt(fd, IPPROTO_IP, IP_MINTTL, &ttl, sizeof(ttl)) != 0 && ttl != 0)
         return -errno;
@@ -246,7 +254,6 @@ bool door_endpoints_open(struct door *door, struct buf *error)
     cluster->update_endpoint = on_notice;
     endpoints->door = door;
     list_init(&endpoints->listeners);
-    uv_timer_init(&cluster->loop->uv, &endpoints->poll);
     cluster_each(region, cluster) {
         int status = take_socket(door, region);
         if (status != 0)
@@ -260,12 +267,11 @@ void door_endpoints_close(struct door *door)
 {
     struct cluster *cluster = door->route.cluster;
     list_each_of(struct listener, listener, &cluster->endpoints->listeners) {
-        connect_watch_flush(&listener->watch, uv_hrtime());
+        connect_watch_close(listener->watch);
         close(listener->config.fd);
         descriptors_release(&cluster->loop->descriptors, &listener->claim);
         free(listener);
     }
     free(cluster->endpoints->failure);
-    handle_close(&cluster->endpoints->poll, cluster->endpoints);
-    cluster->endpoints = NULL;
+    free(steal(&cluster->endpoints));
 }

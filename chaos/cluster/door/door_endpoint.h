@@ -23,7 +23,7 @@ const struct door_listener_config *door_listener_of(const struct exchange *excha
 /* Whether a lookup of the Region's DynamoDB names succeeds now. Records it if it does not. */
 bool door_resolve(struct door *door, const struct region_process *region);
 /* Whether the Region's endpoint has had a request since the last reset. */
-bool door_endpoint_was_used(const struct door *door, const struct region_process *region);
+bool door_endpoint_was_used(const struct region_process *region);
 /* Why an endpoint could not follow its Region's state; NULL: all have. */
 const char *door_endpoint_failure(const struct door *door);
 

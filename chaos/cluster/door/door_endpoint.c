@@ -189,7 +189,7 @@ int door_add_listener(struct door *door, const struct door_listener_config *conf
     struct cluster *cluster = door->route.cluster;
     struct listener *listener = xmalloc(sizeof(*listener));
     *listener = (struct listener){.config = *config,
-                                  .watch = {config->fd, config->network, .ended = on_connect_ended},
+
                                   .claim = descriptors_reserve(&cluster->loop->descriptors, 2)};
     list_append(&cluster->endpoints->listeners, &listener->link);
     return update_listener(door, listener);

@@ -38,6 +38,19 @@ uint64_t untested_find_own_ports(const struct outcome *outcome)
     return regions;
 }
 
+uint64_t untested_find_unreachable(const struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    uint64_t regions = 0;
+    incidents_each(each, &evidence->incidents)
+        if (each->kind == INCIDENT_UNREACHABLE && each->from_ns <= evidence->ended_ns)
+            regions |= each->regions;
+    for (uint32_t i = 0; i < evidence->history.count && regions != 0; i++)
+        if (evidence->history.ops[i].at_endpoint)
+            return regions;
+    return 0;
+}
+
 /* ---- Regions without a request ---- */
 
 static uint64_t find_unasked(const struct evidence *evidence)

@@ -9,6 +9,8 @@
 
 /* Finds the Regions that took requests at their own ports, before or during a stop. */
 uint64_t untested_find_own_ports(const struct outcome *outcome);
+/* Finds the Regions whose endpoints were unreachable, if the program uses endpoints. */
+uint64_t untested_find_unreachable(const struct outcome *outcome);
 /* Finds the stopped Regions that got no request, while others did. */
 uint64_t untested_find_unused(const struct outcome *outcome);
 /* Finds the Regions without a request whose instance served users while they were stopped or cut

@@ -76,6 +76,7 @@ class Live(unittest.TestCase):
         self.europe.put("orders", pk="b")
         notes.one(self.do("report", "--json", "--failover=10m", status=UNKNOWN), "perhaps_connecting", table="prices")
         self.do("report", "--failover=10m", "--table=orders")
+        notes.one(self.do("report", "--json", "--unretried=0"), "errors_unseen", regions=[USA])
 
     def test_a_shared_table_needs_requests_that_tell_their_waits(self):
         def put(client):

@@ -14,7 +14,7 @@ import urllib.parse
 
 from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
 from lib.styles_record import SETTLE_S, Record, Scan
-from programs.styles_program import HOME, STANDBY
+from programs.styles_program import HOME, NEIGHBOUR, STANDBY
 
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
 import tidemark  # noqa: E402
@@ -40,7 +40,7 @@ class Gate(contextlib.ExitStack):
     def __init__(self, draw, folder):
         super().__init__()
         self.draw, self.folder, self.switches = draw, folder, draw.switches
-        self.record = Record(folder / "record.ndjson", self.switches)
+        self.record = Record(folder / "record.ndjson", self.switches, draw.connects_fail)
         self.record.stranded_is_lost = draw.outage.wipes or draw.outage.kills and (
             self.judges_stranded or not draw.repaired)
         self.save("switches.json", vars(self.switches))
@@ -50,11 +50,13 @@ class Gate(contextlib.ExitStack):
                 "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
                 "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
                 "Replicas": [{"RegionName": HOME}, {"RegionName": STANDBY}]})
-        homes = {table: {"rules": [HOME], "settle": f"{SETTLE_S}s"} for table in self.switches.tables}
+        rules = [f"pk={NEIGHBOUR}*:{STANDBY}"] * self.switches.neighbour + [HOME]
+        homes = {table: {"rules": rules, "settle": f"{SETTLE_S}s"} for table in self.switches.tables}
         self.save("cluster.json", {
             "regions": [HOME, STANDBY], "durability": "os", "links": {"default": {"delay": f"{draw.delay_ms}ms"}},
             "tables": [f"{table}.json" for table in self.switches.tables],
-            **({"service": SERVICE} if self.switches.service else {"homes": homes})})
+            **({"service": SERVICE} if self.switches.service else {}),
+            **({"homes": homes} if self.switches.homes else {})})
 
     def save(self, name, value):
         (self.folder / name).write_text(json.dumps(value))
@@ -165,10 +167,10 @@ class Live(Gate):
         cluster = self.cluster = self.enter_context(Cluster(
             (HOME, STANDBY), data=str(self.folder), home=self.folder,
             options=["--config=cluster.json", "--only-regions", "--baseline=off", *switch]))
-        self.start(PROGRAM, AWS_ENDPOINT_URL_DYNAMODB=cluster.endpoint(), TIDEMARK_CONTROL=cluster.control,
+        self.helper = tidemark.attach(cluster.control)
+        self.start(PROGRAM, **self.helper.request("GET", "/v1/environment")["variables"],
                    TIDEMARK_SERVICE_URL=cluster.status()["service"]["url"] if switch else "")
         time.sleep(self.draw.before_ms / 1000)
-        self.helper = tidemark.attach(cluster.control)
         if self.draw.outage.wipes:
             self.helper.wipe(HOME)
         else:

@@ -22,6 +22,8 @@ class Limit(enum.Enum):
     POSSIBLE_RETRY = "reference/measurements.md#outages: `unretried` omits a write that may have been retried"
     OWN_MISTAKE = "reference/measurement-rules.md#good-and-bad-requests: a 4xx is not bad, but can be a last retry"
     ERROR_WITH_STATUS_200 = "reference/measurements.md#users-of-a-service: only a 5xx or no answer is bad"
+    GIVEN_UP = "guides/failover-time.md#what-it-does-not-see: a write is given up, while other writes succeed"
+    NOT_CONNECTED = "reference/failover-definition.md#connects-that-fail: figures of errors leave such calls out"
 
 
 @dataclasses.dataclass
@@ -40,8 +42,9 @@ class Scan:
 
 
 class Record:
-    def __init__(self, path, switches):
+    def __init__(self, path, switches, connects_fail):
         self.path, self.switches, self.requests = path, switches, []
+        self.unseen = Limit.NOT_CONNECTED if connects_fail else None
         self.down_from = self.down_until = None  # the outage held at least between these times
         self.standby_scan = None  # during the outage
         self.last_scan = None  # of all Regions that have a store in the end
@@ -101,6 +104,8 @@ class Record:
                 limit = None
                 if failure.region == MISTYPED:
                     limit = Limit.OWN_MISTAKE
+                elif self.switches.neighbour and self.switches.on_error == "exit":
+                    limit = Limit.GIVEN_UP
                 elif position > 0 and not self.switches.units:
                     limit = Limit.WAIT_AT_ANOTHER_TABLE if judged else Limit.WAITS_ADD_UP
                 yield from ((self.wait_after(failure, table), limit) for table in tables if judged in (None, table))
@@ -114,19 +119,21 @@ class Record:
         if not self.switches.service:
             return Truth(list(self.waits(table)), 2 * self.longest_gap() + 1)
         periods = [list(period) for ok, period in itertools.groupby(self.requests, lambda r: r.ok) if not ok]
-        return Truth([(span(period), None) for period in periods], self.error_span(table).generous)
+        return Truth([(span(period), self.unseen if any(r.status == 200 for r in period) else None)
+                      for period in periods], self.error_span(table).generous)
 
     def error_span(self, _):
         """For a service, this is the users' outage."""
         failures = self.failures()
         visible = [r for r in failures if r.status != 200 and r.region != MISTYPED]
         limit = Limit.ERROR_WITH_STATUS_200 if self.switches.service else Limit.OWN_MISTAKE
-        return Truth([(span(visible), None), (span(failures), limit)], span(failures) + 2 * self.longest_gap() + 1)
+        return Truth([(span(visible), None if self.switches.service else self.unseen), (span(failures), limit)],
+                     span(failures) + 2 * self.longest_gap() + 1)
 
     def unretried(self, _):
         given_up = [r for r in {(r.work, r.step): r for r in self.writes()}.values() if not r.ok]
         bad = [r for r in given_up if r.region != MISTYPED]
-        return Truth([(len(bad), Limit.POSSIBLE_RETRY if self.switches.shared_items else None),
+        return Truth([(len(bad), Limit.POSSIBLE_RETRY if self.switches.shared_items else self.unseen),
                       (len(given_up) if given_up != bad else 0, Limit.OWN_MISTAKE)], 2 * len(given_up))
 
     # ---- Missing writes

@@ -19,6 +19,7 @@ from lib.cluster import EUROPE, USA, Client, Unknown, item
 
 HOME, STANDBY, MISTYPED = USA, EUROPE, "eu-west-2"
 READ, WRITE = "read", "write"
+NEIGHBOUR = "neighbour-"  # its keys begin so
 RETRY_PAUSE_S = 0.1
 
 
@@ -31,6 +32,9 @@ class Switches:
     shared_items: int = 0  # if not 0, all writes update so many items
     units: bool = False
     service: bool = False
+    neighbour: bool = False  # a further thread writes items of its own in the standby, and keeps no record
+    homes: bool = True  # the tables have home rules
+    endpoints: bool = False  # it connects to the Regions' endpoints
     timeout_s: float = 20
     # The defects.
     home_only: tuple = ()  # the tables without failover
@@ -79,7 +83,10 @@ def call_dynamodb(switches, region, work, kind, tables):
                               "ExpressionAttributeValues": {":w": works}}
     else:
         call = "PutItem", puts[0]
-    with connect("AWS_ENDPOINT_URL_DYNAMODB", region, switches) as client, contextlib.suppress(Unknown):
+    variable = "AWS_ENDPOINT_URL_DYNAMODB"
+    if switches.endpoints and region != MISTYPED:
+        variable = "TIDEMARK_ENDPOINT_" + region.upper().replace("-", "_")
+    with connect(variable, region, switches) as client, contextlib.suppress(Unknown):
         return client.raw(*call, {"x-tidemark-unit": work if switches.units else None})[0]
     return 0
 
@@ -165,6 +172,12 @@ class Worker(threading.Thread):
                 return
 
 
+def be_neighbour(switches):
+    while not os.path.exists("stop"):
+        call_dynamodb(switches, STANDBY, f"{NEIGHBOUR}{time.monotonic_ns()}", WRITE, switches.tables)
+        time.sleep(switches.pause_s)
+
+
 def main():
     switches = Switches(**json.loads(Path("switches.json").read_text()))
     if sys.argv[1:] == ["serve"]:
@@ -172,6 +185,8 @@ def main():
     Path("control").write_text(os.environ["TIDEMARK_CONTROL"])
     for index in range(len(switches.threads)):
         Worker(switches, index).start()
+    if switches.neighbour:
+        be_neighbour(switches)
 
 
 if __name__ == "__main__":

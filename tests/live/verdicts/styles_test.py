@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Looks for false verdicts. A seed draws a style of program, a defect, an outage and a gate. Even seeds have no defect.
+"""Looks for false verdicts. A seed draws a style of program, a defect, an outage, a gate and the address that the
+program connects to. Even seeds have no defect.
 
 Law 1: If the program's own record breaks a threshold, the gate does not pass. `Limit` lists the exceptions.
-Law 2: A program without a defect passes generous thresholds. At most 2 % of such runs are unknown.
+Law 2: A program without a defect passes generous thresholds. At most 2 % of such runs are unknown,
+       apart from the styles in UNBOUNDED.
 Law 3: A drill never passes a program without failover, at any threshold.
 
 Without a seed, the test plays a few draws that once broke a law."""
@@ -22,7 +24,7 @@ from typing import Callable
 
 from lib.cluster import BUILD, LIVE
 from lib.inheritance import TEST_NAME
-from lib.styles_gates import FAIL, PASS, Assertion, Drill, Live, Reading, Report, Scenario
+from lib.styles_gates import FAIL, PASS, UNKNOWN, Assertion, Drill, Live, Reading, Report, Scenario
 from lib.styles_record import Record
 from programs.styles_program import MISTYPED, READ, WRITE, Switches
 
@@ -45,6 +47,7 @@ class Outage:
     drill: tuple | None = None  # the options, if a drill can cause it
     kills: bool = False
     wipes: bool = False
+    closes: bool = False  # connects to the endpoint fail
     switches: dict = dataclasses.field(default_factory=dict)  # what a correct program needs to survive it
 
 
@@ -70,8 +73,11 @@ STYLES = {
     "threads": Switches([[(WRITE, ORDERS)], [(WRITE, ORDERS)], [(READ, AUDIT), (WRITE, AUDIT)]], pause_s=0.15),
     "units": Switches([[(WRITE, ORDERS), (WRITE, AUDIT)]], units=True),
     "bursts": Switches([[(WRITE, ORDERS)]], burst=5, pause_s=1.2),
-    "service": Switches([[(WRITE, ORDERS)]], service=True),
+    "service": Switches([[(WRITE, ORDERS)]], service=True, homes=False),
+    "two-homes": Switches([[(WRITE, ORDERS)]], neighbour=True),
+    "shared-table": Switches([[(WRITE, ORDERS)]], neighbour=True, homes=False),
 }
+UNBOUNDED = {"shared-table"}  # their failover time has no upper bound while connects fail
 
 WAITS = ("failover", "user_outage")
 DEFECTS = {
@@ -84,19 +90,26 @@ DEFECTS = {
     "errors-swallowed": Defect({"home_only": BOTH, "on_error": "swallow"}, (*WAITS, "unretried"), lambda style: True),
     "exit-at-first-error": Defect({"home_only": BOTH, "on_error": "exit"}, (*WAITS, "unretried")),
     "mistyped-standby": Defect({"standby": MISTYPED}, (*WAITS, "routed")),
-    "mistyped-share": Defect({"mistyped_every": 3}, ("routed",)),
-    "no-failback": Defect({"away_s": 3600}, ("routed",)),
+    "mistyped-share": Defect({"mistyped_every": 3}, ("routed",), lambda style: style.homes),
+    "no-failback": Defect({"away_s": 3600}, ("routed",), lambda style: style.homes),
 }
 
 SHORT_TIMEOUT = {"timeout_s": 0.5}
 OUTAGES = {
-    "kill": Outage({"do": "process.kill"}, drill=(), kills=True),
-    "wipe": Outage({"do": "disk.wipe"}, drill=("--disk",), kills=True, wipes=True),
+    "kill": Outage({"do": "process.kill"}, drill=(), kills=True, closes=True),
+    "wipe": Outage({"do": "disk.wipe"}, drill=("--disk",), kills=True, closes=True, wipes=True),
     "pause": Outage({"do": "process.pause"}, switches=SHORT_TIMEOUT),
-    "clients-cut": Outage({"do": "client.block", "how": "cut"}),
-    "clients-held": Outage({"do": "client.block", "how": "blackhole"}, switches=SHORT_TIMEOUT),
+    "clients-cut": Outage({"do": "client.block", "how": "cut"}, closes=True),
+    "clients-held": Outage({"do": "client.block", "how": "blackhole"}, closes=True, switches=SHORT_TIMEOUT),
     "api-errors": Outage({"do": "api.error"}),
     "throttling": Outage({"do": "api.throttle"}),
+    "clients-refused": Outage({"do": "client.block", "how": "refuse"}, closes=True),
+    "no-name": Outage({"do": "dns.fail"}, closes=True),
+    "slow": Outage({"do": "api.delay", "delay": "2s"}, switches=SHORT_TIMEOUT),
+    "most-cut": Outage({"do": "client.block", "percent": 95}),
+    "stalled": Outage({"do": "client.block", "how": "stall"}, switches=SHORT_TIMEOUT),
+    "errors-after-write": Outage({"do": "api.error", "applied": True}),
+    "html-errors": Outage({"do": "api.error", "form": "html"}),
 }
 LINK_DELAYS_MS = (1, 100, 300, 300)
 
@@ -110,21 +123,24 @@ MEASUREMENTS = {
     "missing": Measurement(Record.missing, "--missing", 0, 500, by_table=True),
     "rpo_count": Measurement(Record.rpo_count, "--rpo", 0, 500, by_table=True),
     "rpo_seconds": Measurement(Record.rpo_seconds, "--rpo", 0.05, 20, slack_s=0.02, by_table=True),
-    "routed": Measurement(Record.misrouted, "--routed", 0, 0, suits=lambda s: not s.service),
+    "routed": Measurement(Record.misrouted, "--routed", 0, 0, suits=lambda s: s.homes),
 }
 
-CHOICES = {"style": STYLES, "defect": DEFECTS, "gate": GATES, "outage": OUTAGES}
+ADDRESSES = {"front-door": {}, "endpoints": {"endpoints": True}}
+
+CHOICES = {"style": STYLES, "defect": DEFECTS, "gate": GATES, "outage": OUTAGES, "address": ADDRESSES}
 WEIGHTS = {"drill": 2, "service": 2}  # they have rules of their own; all other rows have the weight 1
 # A seed and its CHOICES. They are named, so that a new row in a table does not change them.
 REGRESSIONS = [
-    (31, "blind-writes", "no-failover", "drill", "kill"),
-    (76, "threads", "none", "drill", "kill"),
-    (91, "service", "errors-swallowed", "scenario", "throttling"),
-    (89, "two-tables-with-read", "one-table-waits", "reading", "clients-cut"),
-    (55, "bursts", "mistyped-share", "assertion", "api-errors"),
-    (1, "read-then-transaction", "slow-failover", "report", "kill"),
-    (7, "units", "slow-failover", "report", "pause"),
-    (10, "transactions", "none", "report", "kill"),
+    (31, "blind-writes", "no-failover", "drill", "kill", "front-door"),
+    (76, "threads", "none", "drill", "kill", "front-door"),
+    (91, "service", "errors-swallowed", "scenario", "throttling", "front-door"),
+    (89, "two-tables-with-read", "one-table-waits", "reading", "clients-cut", "front-door"),
+    (55, "bursts", "mistyped-share", "assertion", "api-errors", "front-door"),
+    (1, "read-then-transaction", "slow-failover", "report", "kill", "front-door"),
+    (7, "units", "slow-failover", "report", "pause", "front-door"),
+    (10, "transactions", "none", "report", "kill", "front-door"),
+    (3, "two-homes", "slow-failover", "scenario", "clients-refused", "endpoints"),
 ]
 
 
@@ -149,10 +165,12 @@ class Draw:
         self.seed, self.names = seed, dict(zip(CHOICES, fixed))
         style = self.pick("style", lambda style: DEFECTS[self.names["defect"] or "none"].suits(style))
         self.defect = self.pick("defect", lambda d: d.suits(style) and bool(d.switches) == bool(seed % 2))
-        self.gate = self.pick("gate", lambda gate: can_cause(gate, OUTAGES[self.names["outage"] or "kill"]))
-        self.outage = self.pick("outage", lambda outage: can_cause(self.gate, outage))
+        self.gate = self.pick("gate", lambda gate: can_play(gate, style, OUTAGES[self.names["outage"] or "kill"]))
+        self.outage = self.pick("outage", lambda outage: can_play(self.gate, style, outage))
         self.correct = not self.defect.switches
-        self.switches = dataclasses.replace(style, **{**self.outage.switches, **self.defect.switches})
+        address = self.pick("address", lambda _: True)
+        self.connects_fail = bool(address) and self.outage.closes
+        self.switches = dataclasses.replace(style, **{**address, **self.outage.switches, **self.defect.switches})
         self.delay_ms = self.choose("delay", LINK_DELAYS_MS)
         self.before_ms = self.choose("before", range(800, 1600))
         self.repaired = not issubclass(self.gate, Live) or self.choose("repaired", (True, False))
@@ -194,8 +212,8 @@ class Draw:
                 " ".join(f"--{what} {name}" for what, name in self.names.items()))
 
 
-def can_cause(gate, outage):
-    return gate is not Drill or outage.drill is not None
+def can_play(gate, style, outage):
+    return gate is not Drill or outage.drill is not None and (style.homes or style.service)
 
 
 def thresholds_around(draw, record):
@@ -265,6 +283,8 @@ class Trial:
     def second_law(self, result, details):
         if not self.record.failed_over_in_time():
             self.facts.add(TOO_SLOW)
+        elif result == UNKNOWN and self.draw.connects_fail and self.draw.names["style"] in UNBOUNDED:
+            self.facts.add(f"law 2: no bound for the style {self.draw.names['style']}")
         else:
             self.facts.add("law 2: applied")
             if result != PASS:

@@ -119,9 +119,12 @@ void progress_begin(struct run *run)
 
 static void tell_event(struct run *run, const struct evidence_event *event)
 {
+    if (bytes_starts_with(bytes_text(event->kind), bytes_literal(EVIDENCE_SANDBOX)))
+        return; /* the report follows at once, with its notes on these */
     begin_line(run, event->at_ns);
     if (event->region < run->cluster.region_count)
-        printf("%s %s: %s\n", event->kind, run->cluster.regions[event->region].name, event->text);
+        printf("%s %s: %s\n", event->kind, run->scenario->cluster.region[event->region].name,
+               event->text);
     else
         printf("%s: %s\n", event->kind, event->text);
 }

@@ -89,9 +89,9 @@ struct evidence_event {
 
 /* Kinds of events of a sandbox, all at the end. The text of the second is a host name. */
 #define EVIDENCE_SANDBOX "sandbox"
-#define EVIDENCE_UNKNOWN_NAME "unknown-name"
-#define EVIDENCE_LOOKUP_FAILED "lookup-failed"
-#define EVIDENCE_OUTSIDE_SANDBOX "outside-sandbox"
+#define EVIDENCE_UNKNOWN_NAME EVIDENCE_SANDBOX "-unknown-name"
+#define EVIDENCE_LOOKUP_FAILED EVIDENCE_SANDBOX "-lookup-failed"
+#define EVIDENCE_OUTSIDE_SANDBOX EVIDENCE_SANDBOX "-outside"
 
 /* The calls of one instance in a sandbox to DynamoDB in one Region. */
 struct evidence_calls {

@@ -157,7 +157,7 @@ static void log_read(struct member *member)
     if (member->sent >= replica_last(replica) || member->sent >= replica->send_max)
         return;
     if (!log_reaches(replica, member->sent)) {
-        member->overflows += member->timer != 0;
+        member->overflows += member->timer.place != 0;
         snapshot_offer(member, true);
         return;
     }

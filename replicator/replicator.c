@@ -171,7 +171,7 @@ struct replicator *replicator_free(struct replicator *replicator)
     buf_deinit(&replicator->tables);
     buf_deinit(&replicator->scratch);
     arena_deinit(&replicator->arena);
-    free(replicator->timers);
+    timer_heap_deinit(&replicator->timers);
     free(replicator->effects);
     free(replicator);
     return NULL;
@@ -353,7 +353,7 @@ void replicator_step(struct replicator *replicator, const struct replicator_inpu
     if (replicator->overtaken)
         resume_overtaken(replicator);
     dispatch(replicator, in);
-    if (replicator->timer_count > 0)
+    if (replicator->timers.count > 0)
         schedule_run(replicator);
     for (uint32_t i = 0; i < replicator->config.peer_count; i++) {
         struct peer *peer = &replicator->peers[i];
@@ -375,8 +375,8 @@ uint64_t replicator_deadline(const struct replicator *replicator)
         return replicator->mono_ns;
     uint64_t silence_ns = ms_to_ns(replicator->config.silence_ms_max);
     uint64_t deadline = watermark_deadline(replicator);
-    if (replicator->timer_count > 0 && replicator->timers[1]->due_ns < deadline)
-        deadline = replicator->timers[1]->due_ns;
+    if (timer_heap_next_ns(&replicator->timers) < deadline)
+        deadline = timer_heap_next_ns(&replicator->timers);
     for (uint32_t i = 0; i < replicator->config.peer_count; i++) {
         const struct peer *peer = &replicator->peers[i];
         uint64_t at = UINT64_MAX;

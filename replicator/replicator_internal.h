@@ -15,6 +15,7 @@
 #include "conflict/base/arena.h"
 #include "conflict/base/lifecycle.h"
 #include "conflict/base/list.h"
+#include "conflict/base/timer_heap.h"
 #include "replicator/feed.h"
 #include "replicator/lag.h"
 #include "replicator/replicator.h"
@@ -96,9 +97,8 @@ struct member {
     struct lag_table *lag;
     struct schedule schedule;
     uint64_t schedule_seed;
-    uint32_t timer;     /* its index in replicator.timers; 0: it waits for no shipment */
-    uint64_t due_ns;    /* of that shipment */
-    uint64_t overflows; /* as in struct replication_lag */
+    struct heap_timer timer; /* of the shipment that it waits for */
+    uint64_t overflows;      /* as in struct replication_lag */
 
     /* We take the peer's log in. */
     uint64_t received;    /* of its log: durable, or handed to the owner */
@@ -248,8 +248,7 @@ struct replicator {
     uint32_t free_read_count;
     struct list free_applies;
     struct list trims, collects;
-    struct member **timers; /* schedule.c */
-    uint32_t timer_count, timer_cap;
+    struct timer_heap timers; /* schedule.c */
     uint64_t trim_ns, expire_ns;
     bool stepping;  /* an effect that is made between steps would be lost */
     bool overtaken; /* a new epoch may have passed a member that is AHEAD */

@@ -17,57 +17,18 @@
 
 enum { PERIOD_SIXTHS = 10 };
 
-/* ---- Timers: a binary heap, whose root is at index 1 ---- */
-
-static void timer_put(struct replicator *replicator, uint32_t at, struct member *member)
-{
-    replicator->timers[at] = member;
-    member->timer = at;
-}
-
-/* Fills the hole at `at` with the member, and restores the order. */
-static void timer_sift(struct replicator *replicator, uint32_t at, struct member *member)
-{
-    struct member **timers = replicator->timers;
-    for (; at > 1 && member->due_ns < timers[at / 2]->due_ns; at /= 2)
-        timer_put(replicator, at, timers[at / 2]);
-    for (uint32_t child; (child = 2 * at) <= replicator->timer_count; at = child) {
-        if (child < replicator->timer_count && timers[child + 1]->due_ns < timers[child]->due_ns)
-            child++;
-        if (member->due_ns <= timers[child]->due_ns)
-            break;
-        timer_put(replicator, at, timers[child]);
-    }
-    timer_put(replicator, at, member);
-}
-
-static void timer_start(struct member *member, uint64_t due_ns)
-{
-    struct replicator *replicator = member->replica->replicator;
-    if (++replicator->timer_count >= replicator->timer_cap) {
-        replicator->timer_cap = 2 * replicator->timer_count;
-        replicator->timers =
-            xrealloc(replicator->timers, replicator->timer_cap * sizeof(struct member *));
-    }
-    member->due_ns = due_ns;
-    timer_sift(replicator, replicator->timer_count, member);
-}
+/* ---- Timers ---- */
 
 void schedule_cancel(struct member *member)
 {
-    struct replicator *replicator = member->replica->replicator;
-    if (member->timer == 0)
-        return;
-    struct member *last = replicator->timers[replicator->timer_count--];
-    if (last != member)
-        timer_sift(replicator, member->timer, last);
-    member->timer = 0;
+    timer_heap_stop(&member->replica->replicator->timers, &member->timer);
 }
 
 void schedule_run(struct replicator *replicator)
 {
-    while (replicator->timer_count > 0 && replicator->timers[1]->due_ns <= replicator->mono_ns) {
-        struct member *member = replicator->timers[1];
+    while (timer_heap_next_ns(&replicator->timers) <= replicator->mono_ns) {
+        struct member *member =
+            container_of(timer_heap_first(&replicator->timers), struct member, timer);
         schedule_cancel(member);
         member_ready(member);
     }
@@ -102,7 +63,7 @@ uint64_t schedule_limit(struct member *member)
 {
     const struct lag_ring *ring = &member->replica->ring;
     uint64_t now = member->replica->replicator->mono_ns;
-    if (member->timer != 0)
+    if (member->timer.place != 0)
         return 0;
     uint32_t first = lag_ring_find(ring, member->sent), low = first, high = ring->count;
     if (first == ring->count)
@@ -116,7 +77,8 @@ uint64_t schedule_limit(struct member *member)
     }
     if (low > first)
         return lag_ring_at(ring, low - 1)->seq;
-    timer_start(member, shipment_ns(member, first));
+    timer_heap_set(&member->replica->replicator->timers, &member->timer,
+                   shipment_ns(member, first));
     return 0;
 }
 
@@ -133,7 +95,7 @@ void schedule_set(struct replica *replica, uint16_t peer, struct schedule schedu
     member->schedule = schedule;
     member->schedule_seed = mix(replica->replicator->config.seed ^ table << 32 ^
                                 (uint64_t)replica->place.partition << 16 ^ peer);
-    if (member->timer == 0)
+    if (member->timer.place == 0)
         return;
     schedule_cancel(member);
     member_ready(member);

@@ -22,7 +22,7 @@ static void set_timer(struct region *region, struct strong *strong)
         at = strong->incoming.retry_ns;
     if (strong_reads_deadline(strong) < at)
         at = strong_reads_deadline(strong);
-    strong_timer_set(region->strong, strong, at);
+    timer_heap_set(&region->strong->timers, &strong->timer, at);
 }
 
 /* Whoever sends rubbish shall not fill the log with it. */
@@ -246,7 +246,7 @@ uint64_t strong_deadline(const struct region *region)
     const struct strong_region *all = region->strong;
     if (!list_empty(&all->open) || !list_empty(&all->dirty) || all->outbox_filled)
         return region->mono_ns;
-    return all->heap_count > 0 ? all->heap[0]->deadline : UINT64_MAX;
+    return timer_heap_next_ns(&all->timers);
 }
 
 static void timeout(struct region *region, struct strong *strong)
@@ -264,14 +264,14 @@ static void timeout(struct region *region, struct strong *strong)
     }
     strong_reads_expire(region, strong);
     strong_input(region, strong, &(struct consensus_input){.kind = CONSENSUS_TIMEOUT});
-    strong_timer_remove(region->strong, strong); /* until the end of the turn sets it again */
+    timer_heap_stop(&region->strong->timers, &strong->timer); /* until the end of the turn */
 }
 
 void strong_timeout(struct region *region)
 {
     struct strong_region *all = region->strong;
-    while (all->heap_count > 0 && all->heap[0]->deadline <= region->mono_ns)
-        timeout(region, all->heap[0]);
+    while (timer_heap_next_ns(&all->timers) <= region->mono_ns)
+        timeout(region, container_of(timer_heap_first(&all->timers), struct strong, timer));
 }
 
 void strong_transfer(struct region *region, uint16_t to, struct bytes table_name)

@@ -7,7 +7,7 @@
  * the streams, its proposals and reads in the requests. The groups run by the table's strong_setup.
  *
  *      strong.c        groups at work: inputs, effects
- *      strong_life.c   opening and closing; strong_timer.c
+ *      strong_life.c   opening and closing
  *      strong_start.c  what a group finds in the store
  *      strong_log.c    PERSIST effects, to rows
  *      strong_write.c  requests to proposals; replies

@@ -12,6 +12,7 @@
 
 #include "conflict/base/plant.h"
 #include "conflict/base/spares.h"
+#include "conflict/base/timer_heap.h"
 #include "region/data/replicate.h"
 #include "region/state/events.h"
 #include "region/state/fetch.h"
@@ -172,8 +173,7 @@ struct strong {
     bool role_changed;    /* since the table's strong_ready was computed */
     struct bytes stepped; /* the input's bytes that are being stepped */
 
-    uint64_t deadline;
-    uint32_t heap_at; /* in strong_region.heap; UINT32_MAX: not in it */
+    struct heap_timer timer;
 
     /* strong_start.c */
     struct strong_found found;
@@ -214,8 +214,7 @@ struct strong_region {
     struct list dirty;          /* groups with something to do before the step ends */
     struct list open;           /* groups with something to do before the turn ends */
     struct list closing;        /* closed, and still referred to */
-    struct strong **heap;
-    uint32_t heap_count, heap_cap;
+    struct timer_heap timers;
     struct strong_call *calls; /* uthash, by token */
     uint32_t alone_count;      /* of the calls */
     uint64_t token_last;
@@ -265,10 +264,6 @@ static inline uint16_t strong_region_of(const struct strong *strong, uint8_t mem
 {
     return member < STRONG_MEMBERS ? strong->table->d.strong.regions[member] : 0;
 }
-
-/* strong_timer.c */
-void strong_timer_set(struct strong_region *all, struct strong *strong, uint64_t deadline);
-void strong_timer_remove(struct strong_region *all, struct strong *strong);
 
 /* strong_start.c */
 void strong_load(struct region *region, struct strong *strong);

@@ -73,8 +73,6 @@ static void open_group(struct region *region, struct partition *partition)
         .partition = partition,
         .table = partition->table,
         .self = strong_member_of(setup, region->config.region),
-        .heap_at = UINT32_MAX,
-        .deadline = UINT64_MAX,
         .retry_ns = UINT64_MAX,
         .uses = 1, /* the partition's */
     };
@@ -108,7 +106,7 @@ static void close_group(struct region *region, struct strong *strong)
     strong->state = STRONG_CLOSED;
     list_remove(&strong->dirty);
     list_remove(&strong->open);
-    strong_timer_remove(all, strong);
+    timer_heap_stop(&all->timers, &strong->timer);
     strong_calls_fail(region, strong);
     strong_evaluations_drop(region, strong);
     strong_applies_drop(region, strong);
@@ -211,7 +209,7 @@ void strong_free(struct region *region)
     buf_deinit(&all->operation);
     spares_deinit(&all->spares);
     strong_persists_free(&all->spare_persists);
-    free(all->heap);
+    timer_heap_deinit(&all->timers);
     free(all->all);
     free(all);
     region->strong = NULL;

@@ -169,7 +169,7 @@ static void steady_writes_wait_the_lag_on_average(void **state)
     pass(world, 1200 * ms);
     assert_in_range(mean_wait_ms(world, 100, 1200), 590, 610);
     assert_in_range((uint64_t)lag_of(world).p50_ms, 570, 630);
-    assert_int_equal(world->replicator->timer_count, 0);
+    assert_int_equal(world->replicator->timers.count, 0);
 }
 
 static void pairs_on_idle_partitions_overtake_each_other(void **state)

@@ -11,7 +11,6 @@
 #include <net/if.h>
 #include <sched.h>
 #include <signal.h>
-#include <stdio.h>
 #include <sys/ioctl.h>
 #include <sys/mount.h>
 #include <sys/syscall.h>
@@ -22,8 +21,6 @@
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/list.h"
-
-enum { SOCKET_TABLE_BYTES_MAX = 64 << 10 }; /* Linux lists the listeners first */
 
 struct request {
     int family, type;
@@ -212,17 +209,9 @@ int network_bind(struct network *network, int type, const struct address *addres
     return -errno;
 }
 
-/* Looks for a socket with this port whose remote address and port are zero. */
-bool network_has_listener(const struct network *network, uint16_t port)
+/* Tries to bind the address, because reading /proc/net/tcp would hold up the loop. */
+bool network_has_listener(struct network *network, const struct address *address)
 {
-    for (int ipv6 = 0; ipv6 <= 1; ipv6++) {
-        struct buf table cleanup(buf_deinit) = {0};
-        char path[64], row[64];
-        snprintf(path, sizeof(path), "/proc/%d/net/tcp%s", network->entry.holder, ipv6 ? "6" : "");
-        snprintf(row, sizeof(row), ":%04X %0*d:0000 ", port, ipv6 ? 32 : 8, 0);
-        if (file_read(path, SOCKET_TABLE_BYTES_MAX, &table) &&
-            strstr(buf_text(&table), row) != NULL)
-            return true;
-    }
-    return false;
+    int fd cleanup(file_close) = network_bind(network, SOCK_STREAM, address);
+    return fd == -EADDRINUSE;
 }

@@ -31,7 +31,7 @@ int network_open(struct network *network, const char *directory);
 void network_close(struct network *network);
 /* Returns a socket of this type that is bound inside, or a negative errno. */
 int network_bind(struct network *network, int type, const struct address *address);
-bool network_has_listener(const struct network *network, uint16_t port);
+bool network_has_listener(struct network *network, const struct address *address);
 /* Moves the calling process inside, between fork and exec. False: errno says why. */
 bool network_enter(const struct network_entry *entry);
 

@@ -160,7 +160,7 @@ static int open_socket(struct socket_source *source, const struct sockaddr *to)
     struct address address;
     address_from_socket((const struct sockaddr_storage *)to, &address);
     each_network(network, sandbox) {
-        if (address_is_loopback(&address) && network_has_listener(network, address.port))
+        if (address_is_loopback(&address) && network_has_listener(network, &address))
             return network->sockets.open(&network->sockets, to);
     }
     int fd = socket(to->sa_family, SOCK_STREAM | SOCK_CLOEXEC, 0);

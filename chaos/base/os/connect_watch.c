@@ -18,6 +18,7 @@
 
 /* Within these bounds, a pause is so many times as long as the poll before it. */
 enum { PAUSE_MS_MIN = 50, PAUSE_MS_MAX = 500, PAUSE_FACTOR = 4 };
+enum { REMOTE_COLUMN = 2, INODE_COLUMN = 9 };
 
 struct connect {
     uint64_t inode; /* of the client's socket */
@@ -51,16 +52,20 @@ static void read_sockets(struct connect_watch *watch, const char *name)
     pid_t network = watch->config.network;
     char *path cleanup(text_release) =
         network == 0 ? text_new("/proc/net/%s", name) : text_new("/proc/%d/net/%s", network, name);
-    char line[256], inode[24];
+    char line[256];
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return;
     while (fgets(line, sizeof(line), file) != NULL) {
         const char *at = strstr(line, watch->pattern);
-        if (at != NULL &&
-            sscanf(at + strlen(watch->pattern), "%*s %*s %*s %*s %*s %23s", inode) == 1)
-            *array_add(watch->found, watch->found_count, watch->found_cap) =
-                (struct connect){strtoull(inode, NULL, 10), watch->polled_ns, watch->polled_ns};
+        if (at == NULL)
+            continue;
+        for (int column = REMOTE_COLUMN; column < INODE_COLUMN; column++) {
+            at += strcspn(at, " ");
+            at += strspn(at, " ");
+        }
+        *array_add(watch->found, watch->found_count, watch->found_cap) =
+            (struct connect){strtoull(at, NULL, 10), watch->polled_ns, watch->polled_ns};
     }
     fclose(file);
 }

@@ -97,11 +97,12 @@ class Live(unittest.TestCase):
 
         self.usa.put("orders", pk="a")
         self.do("fault", "client.block", f"region={USA}", "how=blackhole")
-        with socket.socket() as hanging:
-            hanging.setblocking(False)
-            hanging.connect_ex(("127.0.0.1", self.usa.port))
-            wait_until("the connect is the longest wait", is_the_longest_wait)
-        wait_until("the journal has it", lambda: " connect " in self.do("journal"))
+        with socket.socket() as first, socket.socket() as second:
+            for hanging in first, second:
+                hanging.setblocking(False)
+                hanging.connect_ex(("127.0.0.1", self.usa.port))
+            wait_until("a connect is the longest wait", is_the_longest_wait)
+        wait_until("the journal has both", lambda: self.do("journal").count(" connect ") >= 2)
 
 
 if __name__ == "__main__":

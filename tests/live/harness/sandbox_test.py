@@ -242,11 +242,11 @@ class Reports(Case):
 class Programs(Case):
     def test_failing_over_only_on_timeouts_and_5xx_does_not_pass(self):
         outage = {"for": "8s", "faults": [{"at": "0s", "for": "7s", "do": "dns.fail", "region": USA}]}
-        for variant, codes in ("narrow", (3, 4)), ("fixed", (0,)):
+        for variant, expected in ("narrow", 4), ("fixed", 0):
             self.write_scenario(guarded(sys.executable, "writer.py", variant), WRITING, outage, homes=HOMES,
                                 expect={"failover": "<=5s"})
             code, output = self.place.run("chaos", "run", "run.yaml", "--sandbox", "--out", variant)
-            self.assertIn(code, codes, output)
+            self.assertEqual(code, expected, output)
             self.assertRegex((self.folder / variant / "exec.log").read_text(), r"EndpointConnectionError.*Errno -")
             notes.none(notes.of_run(self.folder / variant), "no_lookup_failed", "unknown_names")
 

@@ -32,6 +32,7 @@ class Request:
     write: bool
     acknowledged: bool
     digest: int | None
+    took_effect: bool = False
 
     def __post_init__(self) -> None:
         self.start: int = self.line["start_ns"]
@@ -56,7 +57,19 @@ def requests_of(line: dict[str, Any]) -> Iterator[Request]:
         for item, grade in zip([] if many else items, grades[1:]):
             acknowledged = "action" in item and grade == "good" and "error" not in line and "error" not in item
             yield Request(line, table["name"], json.dumps(item["key"]), grade, "action" in item, acknowledged,
-                          item.get("digest"))
+                          item.get("digest"), "version" in item)
+
+
+def with_confirmations(lines: list[dict[str, Any]]) -> Iterator[Request]:
+    """Yields the requests. A failed condition is acknowledged if an equal, bad write has taken effect before it."""
+    unconfirmed = {}
+    for request in (request for line in lines for request in requests_of(line)):
+        item, digest = (request.table, request.key), request.line.get("digest")
+        if request.bad_write and request.took_effect and digest:
+            unconfirmed[item] = digest
+        elif request.write and request.grade == "good" and item in unconfirmed:
+            request.acknowledged |= unconfirmed.pop(item) == digest and request.line["outcome"] != "not_done"
+        yield request
 
 
 def covers(stop: dict[str, Any], request: Request | None) -> bool:
@@ -72,7 +85,7 @@ class Run:
         cut_off = [line for line in lines if line["outcome"] != "not_done" and not line.get("dropped")
                    and not line.get("maybe_read")
                    and last_start <= line.get("left_ns", -inf) < line["start_ns"] + SECOND]
-        self.tries = sorted((request for line in lines if line not in cut_off for request in requests_of(line)),
+        self.tries = sorted(with_confirmations([line for line in lines if line not in cut_off]),
                             key=lambda request: request.start)
         self.requests = [request for request in self.tries if request.grade != "neither"]
         self.failures = [request for request in self.requests if request.failure]

@@ -162,6 +162,7 @@ struct history_op {
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The
      * history has only those that were bad or hung. */
     bool probe : 1;
+    bool confirms : 1; /* its condition failed, because an equal, bad write had taken effect */
     bool connect : 1, lookup : 1; /* the probe is no request: it has not reached the endpoint */
     bool at_endpoint : 1;         /* of its Region, where connecting can fail */
     bool timed : 1;               /* there, it has told how long its work had waited */

@@ -43,6 +43,8 @@ struct versions_item {
     uint32_t first;      /* the first item of this key in any table of the same name */
     uint32_t last;       /* judged: the version that the item has in the end */
     uint64_t deleted_ns; /* start of the last acknowledged request to delete it; 0: none */
+    uint32_t
+        unconfirmed; /* the digest of a bad write that took effect, until the next good write */
     uint8_t partition, modes;
     bool unanswered_delete;
     bool read;        /* judged: the Regions were asked for its rows */

@@ -121,6 +121,19 @@ bool journal_reads_many(const struct journal_row *row)
     return quality_is_page(row->kind) || (row->kind == OP_BATCH_GET_ITEM && !row->statement);
 }
 
+/* Marks the retry of an idempotent write, which learns from its failed condition that it is done.
+ */
+static void note_confirmation(struct versions_item *item, bool took_effect, struct history_op *op)
+{
+    if (history_is_good(op)) {
+        op->confirms = op->reason == HISTORY_REASON_CONDITION && op->digest != 0 &&
+                       op->digest == item->unconfirmed;
+        item->unconfirmed = 0;
+    } else if (took_effect) {
+        item->unconfirmed = op->digest;
+    }
+}
+
 static void add_reported_item(struct request *request, uint32_t table, const struct tail_table *in,
                               const struct tail_item *reported)
 {
@@ -170,6 +183,8 @@ static void add_reported_item(struct request *request, uint32_t table, const str
     }
     if (op_effect_writes(reported->effect) && request->writes)
         note_written(request, reported, mode_of(in), op, index);
+    if (request->writes && op->role != HISTORY_EVIDENCE)
+        note_confirmation(&versions->items[item], op_effect_writes(reported->effect), op);
     uint8_t writer, home;
     if (journal_find_region(builder, (uint16_t)reported->home, &home))
         op->home = (uint8_t)(home + 1);

@@ -98,6 +98,9 @@ NOTE(NO_ERRORS, FIGURE, "Failover", "No request failed, so that is the slowest w
 NOTE(STOOD_STILL, WARNING, "Failover", "Tidemark itself stood still for {duration} or more during "
      "that wait.", "Run the test again, on a machine that is neither suspended nor overloaded.")
 NOTE(REGION_UNUSED, FIGURE, "Failover", "The program sent no request to {regions}.")
+NOTE(REFUSAL_UNTESTED, CAVEAT, "Untested", "While {region} refused connections, a table's writes "
+     "were not seen to fail or to move.", "Use `how=cut`, which also ends the open connections, or "
+     "let the fault last longer.")
 NOTE(ERRORS_UNSEEN, CAVEAT, "Errors", "Calls that could not connect to {regions} are not counted.",
      "To test a threshold on errors, use the shared front door or the fault `api.error`.")
 NOTE(STOP_UNTRIED, CAVEAT, "Untested", "No request was sent during {verb}< in {regions}>.",

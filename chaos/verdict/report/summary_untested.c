@@ -92,6 +92,10 @@ void summary_untested(struct summary *summary)
         return;
     note_add(summary, NOTE_REGION_UNUSED,
              facts_regions_json(outcome, untested_find_unused(outcome)));
+    if (outcome->worst_outage.conduct == FAILOVER_PERHAPS_STAYED &&
+        outcome->evidence->only_table == NULL)
+        note_add(summary, NOTE_REFUSAL_UNTESTED,
+                 facts_region(outcome, outcome->worst_outage.region));
     const struct evidence_fault *stop = untested_find_untried(outcome);
     if (stop != NULL)
         note_add(summary, NOTE_STOP_UNTRIED, scenario_verb_info(stop->verb)->name,

@@ -274,6 +274,25 @@ class Scenarios(unittest.TestCase):
             with self.subTest(verb, **keys):
                 drill.play([], fail_over, verb, keys)
 
+    def test_a_failed_condition_confirms_only_its_own_write(self):
+        def fail_over(run, retried_value):
+            def put(region, value):
+                return run.client(region).raw("PutItem", {"TableName": "orders", "Item": item(pk="b", value=value),
+                                                          "ConditionExpression": "attribute_not_exists(pk)"})[0]
+            run.begin()
+            run.client(USA).put(run.make_global("orders"), pk="a")
+            run.command("fault", "api.error", f"region={USA}", "applied=true")
+            self.assertEqual([put(USA, 1), put(USA, 1)], [500, 500])
+            run.command("wait", "converged")
+            self.assertEqual(put(EUROPE, retried_value), 400)
+            run.command("fault", "end")
+            run.client(USA).put("orders", pk="c")
+            run.finish()
+            self.assertEqual([write.region for write in failover_time.Run(run.out).acknowledged].count(EUROPE),
+                             retried_value == 1)
+            return run.figures["failed_over"]
+        self.assertEqual([drill.play([], fail_over, value) for value in (1, 2)], [True, None])
+
     def test_a_built_in_workload_meets_each_fault_and_the_simulator_refuses(self):
         def play(name, mode):
             verb, keys = FAULTS[name]

@@ -78,6 +78,14 @@ class Live(unittest.TestCase):
         self.do("report", "--failover=10m", "--table=orders")
         notes.one(self.do("report", "--json", "--unretried=0"), "errors_unseen", regions=[USA])
 
+    def test_a_refusal_that_an_open_connection_outlives_tests_nothing(self):
+        self.usa.put("orders", pk="a")
+        self.do("fault", "client.block", f"region={USA}", "how=refuse")
+        self.usa.put("orders", pk="b")
+        notes.one(self.do("report", "--json", "--failover=10m"), "refusal_untested", region=USA)
+        self.europe.put("orders", pk="c")
+        notes.none(self.do("report", "--json", "--failover=10m"), "refusal_untested")
+
     def test_a_shared_table_needs_requests_that_tell_their_waits(self):
         def put(client):
             client.call("PutItem", {"x-tidemark-waited": "0"}, TableName="orders", Item=item(pk=client.region))

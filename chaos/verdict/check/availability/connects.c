@@ -53,7 +53,7 @@ static bool is_shared(const struct lane *lane)
 static bool is_success(const struct lane *lane, const struct history_op *op)
 {
     if (!(lane->begun ? lane->written : lane->ever_written))
-        return history_is_good(op) && (!failover_is_write(op) || op->outcome != HISTORY_OK);
+        return history_is_good(op) && !survey_is_acknowledged(op);
     return survey_is_acknowledged(op) &&
            (!is_shared(lane) || lane->unruly || owner_of(op) == lane->region);
 }

@@ -61,7 +61,7 @@ static inline bool survey_is_served_elsewhere(const struct survey *survey,
 
 static inline bool survey_is_acknowledged(const struct history_op *op)
 {
-    return failover_is_write(op) && op->outcome == HISTORY_OK;
+    return failover_is_write(op) && (op->outcome == HISTORY_OK || op->confirms);
 }
 
 static inline bool survey_is_waiting(const struct survey *survey, const struct history_op *op)

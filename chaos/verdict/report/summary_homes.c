@@ -10,6 +10,34 @@
 #include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 
+static void add_delayed(struct summary *summary, const struct takeover_outage *outage)
+{
+    const struct outcome *outcome = summary->outcome;
+    if (outcome->history.versions == NULL || outage->back_ns == 0 ||
+        outcome->evidence->lost_regions >> outage->home & 1)
+        return;
+    const struct delayed_writes delayed = delayed_count(
+        &outcome->history, &outcome->missing, outcome->scenario->cluster.region[outage->home].id,
+        outage->down_ns, outage->back_ns);
+    note_add(summary, NOTE_DELAYED, delayed.count, delayed.unknown > 0,
+             facts_region(outcome, outage->home), delayed.overwritten);
+}
+
+/* Without home rules, only a drill's fault tells when its Region was down. */
+static void add_last_kill(struct summary *summary)
+{
+    const struct evidence *evidence = summary->outcome->evidence;
+    for (uint32_t i = evidence->fault_count; i-- > 0;) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if (fault->verb == VERB_PROCESS_KILL && __builtin_popcountll(fault->regions) == 1) {
+            add_delayed(summary,
+                        &(struct takeover_outage){(uint8_t)__builtin_ctzll(fault->regions),
+                                                  fault->from_ns, .back_ns = fault->to_ns});
+            return;
+        }
+    }
+}
+
 static void add_outage(struct summary *summary, uint32_t index)
 {
     const struct outcome *outcome = summary->outcome;
@@ -21,13 +49,7 @@ static void add_outage(struct summary *summary, uint32_t index)
         summary_date(
             summary, times->first->first_ns,
             note_add(summary, NOTE_TAKEOVER, facts_region(outcome, times->first->region), home));
-    if (outcome->history.versions == NULL || outage->back_ns == 0 ||
-        evidence->lost_regions >> outage->home & 1)
-        return;
-    const struct delayed_writes delayed = delayed_count(
-        &outcome->history, &outcome->missing, outcome->scenario->cluster.region[outage->home].id,
-        outage->down_ns, outage->back_ns);
-    note_add(summary, NOTE_DELAYED, delayed.count, delayed.unknown > 0, home, delayed.overwritten);
+    add_delayed(summary, outage);
 }
 
 /* ---- Routing ---- */
@@ -187,6 +209,8 @@ void summary_homes(struct summary *summary)
     const struct range ordered = measure(outcome, METRIC_LINEARIZABLE);
     if (outcome->evidence->homes.counted)
         add_homes(summary);
+    else if (judge_has_threshold(outcome, METRIC_FAILED_OVER) && !outcome->evidence->ongoing)
+        add_last_kill(summary);
     if ((outcome->scenario->cluster.mode == SCENARIO_STRONG || outcome->evidence->has_journal) &&
         ordered.measured)
         note_add(summary, ordered.least != 0 ? NOTE_LINEARIZABLE : NOTE_NOT_LINEARIZABLE);

@@ -12,6 +12,7 @@ import sys
 import time
 import urllib.parse
 
+from lib import notes
 from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
 from lib.styles_record import SETTLE_S, Record, Scan
 from programs.styles_program import HOME, NEIGHBOUR, STANDBY
@@ -142,6 +143,12 @@ class Run(Gate):
 
 class Drill(Run):
     judges_stranded = True
+
+    def play(self, thresholds):
+        result, report = super().play(thresholds)
+        if self.draw.correct and self.record.lost(None) and not self.draw.outage.wipes:
+            notes.one(notes.of_run(self.folder / "out"), "delayed", home=HOME)
+        return result, report
 
     def arguments(self, thresholds):
         strays = [] if self.switches.service else ["--strays=1000"]  # so that only the drawn thresholds decide

@@ -40,6 +40,7 @@ _Static_assert(SCENARIO_METRIC_COUNT <= 64, "a set of measurements is a word");
      ONLY(CONFLICTS) | ONLY(BOTH_WROTE) | ONLY(LAG) | ONLY(PHANTOMS) | ONLY(ZOMBIES))
 #define LOST_COUNTS (ONLY(RPO_COUNT) | ONLY(RPO_ITEMS) | ONLY(MISSING))
 #define FAILOVER_TIMES (ONLY(FAILOVER) | ONLY(ITEM_FAILOVER))
+#define OF_ERRORS (ONLY(ERROR_SPAN) | ONLY(UNRETRIED) | ONLY(ERROR_RATE))
 #define OF_FAILURES (FAILOVER_TIMES | ONLY(ERROR_SPAN) | ONLY(UNRETRIED))
 /* These measurements lose their upper bound, and `failed_over` is unknown. */
 #define NO_UPPER_BOUND(set)                                                                        \
@@ -59,6 +60,7 @@ static const struct {
     [GAP_CALLS_UNSEEN] = {.intact = ALL_BUT(WAITS | TRAFFIC) | ONLY(FAILED_OVER)},
     [GAP_FAULTS_UNSEEN] = {.intact = ALL_BUT(WAITS | TRAFFIC)},
     [GAP_OWN_PORT] = NO_UPPER_BOUND(OF_FAILURES),
+    [GAP_NOT_CONNECTED] = {.intact = ALL_BUT(OF_ERRORS), .keep_least = OF_ERRORS},
     [GAP_PROXY_FAULT] = NO_UPPER_BOUND(OF_FAILURES | ONLY(USER_OUTAGE)),
     [GAP_PROXY_DELAY] = {.intact = ALL_BUT(FAILOVER_TIMES), .bounded = FAILOVER_TIMES},
     [GAP_STOPS_MISSED] = NO_UPPER_BOUND(FAILOVER_TIMES),

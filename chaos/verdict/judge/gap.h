@@ -19,6 +19,7 @@ enum gap_kind {
     GAP_FAULTS_UNSEEN,   /* there were more faults than the evidence holds */
 
     GAP_OWN_PORT,        /* a stopped Region had clients whose failures the journal lacks */
+    GAP_NOT_CONNECTED,   /* calls may have failed at an endpoint that was unreachable */
     GAP_PROXY_FAULT,     /* a user's proxy may have kept requests from the cluster */
     GAP_PROXY_DELAY,     /* it delayed them by up to `count` nanoseconds */
     GAP_STOPS_MISSED,    /* all stops were faults on requests, and hit none */

@@ -70,6 +70,8 @@ static void add_proxies(struct outcome *outcome)
 static void add_stops(struct outcome *outcome)
 {
     uint64_t direct = untested_find_own_ports(outcome), bypassed = untested_find_bypassed(outcome);
+    uint64_t unreachable = untested_find_unreachable(outcome);
+    add_if(unreachable != 0, outcome, (struct gap){GAP_NOT_CONNECTED, .regions = unreachable});
     add_if(direct != 0, outcome, (struct gap){GAP_OWN_PORT, .regions = direct});
     add_if(bypassed != 0, outcome, (struct gap){GAP_REGION_BYPASSED, .regions = bypassed});
     add_if(direct == 0 && untested_all_missed(outcome), outcome,

@@ -101,8 +101,6 @@ NOTE(REGION_UNUSED, FIGURE, "Failover", "The program sent no request to {regions
 NOTE(REFUSAL_UNTESTED, CAVEAT, "Untested", "While {region} refused connections, a table's writes "
      "were not seen to fail or to move.", "Use `how=cut`, which also ends the open connections, or "
      "let the fault last longer.")
-NOTE(ERRORS_UNSEEN, CAVEAT, "Errors", "Calls that could not connect to {regions} are not counted.",
-     "To test a threshold on errors, use the shared front door or the fault `api.error`.")
 NOTE(STOP_UNTRIED, CAVEAT, "Untested", "No request was sent during {verb}< in {regions}>.",
      "Keep the program sending requests during the fault, or let the fault last longer.")
 NOTE(FAILBACK_UNSEEN, CAVEAT, "Untested", "After {home} was back, the writes of table {table} were "
@@ -380,6 +378,9 @@ DOUBT(CALLS_UNSEEN, "{event}", "Keep DAX serving, or measure the waits in your p
 DOUBT(FAULTS_UNSEEN, "{event}", "Inject fewer faults in one run.")
 DOUBT(OWN_PORT, "{regions} took requests at [its own port|their own ports], where Tidemark cannot "
       "time a wait.", "Send all requests to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
+DOUBT(NOT_CONNECTED, "Tidemark cannot see calls that failed to connect to {regions}, so the "
+      "program may have given up writes.", "To count errors, also try a fault that lets calls "
+      "connect, such as `api.error`.")
 DOUBT(PROXY_FAULT, "A proxy of yours had a toxic or was disabled, so requests may have waited "
       "where Tidemark cannot see them.", "Use the fault `client.block` instead.")
 DOUBT(PROXY_DELAY, "A proxy of yours added up to {duration} to each request.",

@@ -40,6 +40,8 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
         return note_add(summary, NOTE_FAULTS_UNSEEN, gap->text);
     case GAP_OWN_PORT:
         return note_add(summary, NOTE_OWN_PORT, facts_regions_json(outcome, gap->regions));
+    case GAP_NOT_CONNECTED:
+        return note_add(summary, NOTE_NOT_CONNECTED, facts_regions_json(outcome, gap->regions));
     case GAP_PROXY_FAULT:
         return note_add(summary, NOTE_PROXY_FAULT);
     case GAP_PROXY_DELAY:

@@ -72,7 +72,8 @@ static void add_errors(struct summary *summary)
     note_add(summary, NOTE_ERRORS, all.bad, all.count, all.failed[1], all.failed[0], all.hung[1],
              all.hung[0], all.throttled, all.waiting,
              timed ? summary_figure(summary, METRIC_ERROR_SPAN) : NULL);
-    if (timed)
+    if (timed ||
+        (gaps_find(&outcome->gaps, GAP_NOT_CONNECTED) != NULL && !outcome_has_service(outcome)))
         summary_explain_range(summary, METRIC_ERROR_SPAN);
     note_add(summary, NOTE_NO_RETRY,
              outcome_is_program(outcome)

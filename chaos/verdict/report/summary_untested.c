@@ -80,11 +80,6 @@ void summary_untested(struct summary *summary)
     bool outage_met = has_met_threshold(outcome, METRIC_USER_OUTAGE);
     add_stall(summary);
     add_drill_warnings(summary);
-    if (has_met_threshold(outcome, METRIC_ERROR_SPAN) ||
-        has_met_threshold(outcome, METRIC_UNRETRIED) ||
-        has_met_threshold(outcome, METRIC_ERROR_RATE))
-        note_add(summary, NOTE_ERRORS_UNSEEN,
-                 facts_regions_json(outcome, untested_find_unreachable(outcome)));
     if (outage_met || has_met_threshold(outcome, METRIC_USER_ERROR_RATE))
         note_add(summary, NOTE_ERRORS_HIDDEN, hidden->count, facts_region(outcome, hidden->region));
     if (!outcome_is_program(outcome) || outcome->evidence->fault_count == 0 ||

@@ -23,7 +23,7 @@ class Limit(enum.Enum):
     OWN_MISTAKE = "reference/measurement-rules.md#good-and-bad-requests: a 4xx is not bad, but can be a last retry"
     ERROR_WITH_STATUS_200 = "reference/measurements.md#users-of-a-service: only a 5xx or no answer is bad"
     GIVEN_UP = "guides/failover-time.md#what-it-does-not-see: a write is given up, while other writes succeed"
-    NOT_CONNECTED = "reference/failover-definition.md#connects-that-fail: figures of errors leave such calls out"
+    NOT_CONNECTED = "reference/failover-definition.md#connects-that-fail: a service can hide such errors"
 
 
 @dataclasses.dataclass
@@ -127,13 +127,12 @@ class Record:
         failures = self.failures()
         visible = [r for r in failures if r.status != 200 and r.region != MISTYPED]
         limit = Limit.ERROR_WITH_STATUS_200 if self.switches.service else Limit.OWN_MISTAKE
-        return Truth([(span(visible), None if self.switches.service else self.unseen), (span(failures), limit)],
-                     span(failures) + 2 * self.longest_gap() + 1)
+        return Truth([(span(visible), None), (span(failures), limit)], span(failures) + 2 * self.longest_gap() + 1)
 
     def unretried(self, _):
         given_up = [r for r in {(r.work, r.step): r for r in self.writes()}.values() if not r.ok]
         bad = [r for r in given_up if r.region != MISTYPED]
-        return Truth([(len(bad), Limit.POSSIBLE_RETRY if self.switches.shared_items else self.unseen),
+        return Truth([(len(bad), Limit.POSSIBLE_RETRY if self.switches.shared_items else None),
                       (len(given_up) if given_up != bad else 0, Limit.OWN_MISTAKE)], 2 * len(given_up))
 
     # ---- Missing writes

@@ -76,7 +76,7 @@ class Live(unittest.TestCase):
         self.europe.put("orders", pk="b")
         notes.one(self.do("report", "--json", "--failover=10m", status=UNKNOWN), "perhaps_connecting", table="prices")
         self.do("report", "--failover=10m", "--table=orders")
-        notes.one(self.do("report", "--json", "--unretried=0"), "errors_unseen", regions=[USA])
+        notes.one(self.do("report", "--json", "--unretried=0", status=UNKNOWN), "not_connected", regions=[USA])
 
     def test_a_refusal_that_an_open_connection_outlives_tests_nothing(self):
         self.usa.put("orders", pk="a")

@@ -78,6 +78,7 @@ STYLES = {
     "shared-table": Switches([[(WRITE, ORDERS)]], neighbour=True, homes=False),
 }
 UNBOUNDED = {"shared-table"}  # their failover time has no upper bound while connects fail
+UNCOUNTED = {"error_span", "unretried"}  # these have none in any style then, so only defects are tried with them
 
 WAITS = ("failover", "user_outage")
 DEFECTS = {
@@ -174,7 +175,8 @@ class Draw:
         self.delay_ms = self.choose("delay", LINK_DELAYS_MS)
         self.before_ms = self.choose("before", range(800, 1600))
         self.repaired = not issubclass(self.gate, Live) or self.choose("repaired", (True, False))
-        self.measurements = {name: row for name, row in MEASUREMENTS.items() if row.suits(style)}
+        self.measurements = {name: row for name, row in MEASUREMENTS.items()
+                             if row.suits(style) and not (name in UNCOUNTED and self.connects_fail and self.correct)}
 
     def choose(self, what, values):
         return random.Random(f"{self.seed} {what}").choice(values)

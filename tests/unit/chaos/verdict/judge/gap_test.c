@@ -35,6 +35,7 @@ static const struct {
     [GAP_CALLS_UNSEEN] = {.note = "calls_unseen", OF_REQUESTS, WAITS RATES},
     [GAP_FAULTS_UNSEEN] = {.note = "faults_unseen", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_OWN_PORT] = {.note = "own_port", TIMES " error_span unretried ", " failed_over "},
+    [GAP_NOT_CONNECTED] = {.note = "not_connected", " error_span unretried error_rate "},
     [GAP_PROXY_FAULT] = {.note = "proxy_fault",
                          TIMES " error_span unretried user_outage ",
                          " failed_over "},

@@ -138,6 +138,8 @@ class Environment(ApiTest):
         found = self.ask(f"environment?endpoint=http%3A%2F%2Fdb:1/&control=db:2&regions={JAPAN}%2C{USA}&tls=false")
         self.assertEqual((found["regions"], found["ca_file"]), ([JAPAN, USA], None))
         self.assertEqual(found["variables"], {
+            "TIDEMARK_ENDPOINT_US_EAST_1": f"http://127.0.0.1:{self.cluster.endpoint_port(USA)}",
+            "TIDEMARK_ENDPOINT_EU_WEST_1": f"http://127.0.0.1:{self.cluster.endpoint_port(EUROPE)}",
             "AWS_ENDPOINT_URL_DYNAMODB": "http://db:1", "AWS_ENDPOINT_URL_DYNAMODB_STREAMS": "http://db:1",
             "AWS_IGNORE_CONFIGURED_ENDPOINT_URLS": "false", "AWS_EC2_METADATA_DISABLED": "true",
             "AWS_ACCESS_KEY_ID": found["access_key_id"], "AWS_SECRET_ACCESS_KEY": found["secret_access_key"],

@@ -181,7 +181,7 @@ class Regions(ClusterTest):
         self.assertEqual(set(status), {"regions", "links", "replication", "groups", "journal"})
         for region in status["regions"]:
             self.assertEqual(set(region), {"name", "kind", "state", "address", "pid", "isolated", "account",
-                                           "conflicts"})
+                                           "endpoint", "conflicts"})
             self.assertEqual(region["kind"], "region")
         self.assertEqual(len(status["links"]), 6)
         for line in status["replication"]:

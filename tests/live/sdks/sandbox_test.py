@@ -60,7 +60,7 @@ class Sdks(unittest.TestCase):
             programs.append(SimpleNamespace(stdin=self.fifo(f"in{n}", "w"), stdout=self.fifo(f"out{n}", "r")))
             script += f"{shlex.join(guarded(*words))} <in{n} >out{n} &\n"
         self.drill = self.place.start(
-            "drill", "--sandbox", "--cluster", "cluster.yaml", "--lose", USA, "--before", "100ms", "--for", "5s",
+            "drill", "--sandbox", "--cluster", "cluster.yaml", "--lose", USA, "--before", "100ms", "--for", "10s",
             "--after", "100ms", "--", *guarded("sh", "-c", script + "wait"), env={"AWS_MAX_ATTEMPTS": "1"})
         addresses = self.place.folder / "addresses"
         self.addCleanup(addresses.unlink, missing_ok=True)

@@ -21,7 +21,9 @@ struct lane {
     bool used, written;           /* at this endpoint */
     bool has_own, has_others;     /* writes that belong to this Region, and to others */
     bool unruly;                  /* a write has no home, or this home's was sent elsewhere */
-    bool had_outage;
+    bool
+        away; /* writes went elsewhere during a stop of this Region, and none has come back since */
+    bool had_failover;
 };
 
 /* A write belongs to its home, or without one to the Region that it was sent to. */
@@ -37,7 +39,11 @@ static void pass_request(struct lane *lane, const struct history_op *op)
     lane->used |= op->at_endpoint && here;
     if (!survey_is_acknowledged(op))
         return;
-    bool own = owner_of(op) == lane->region, strayed = own && !here && !lane->had_outage;
+    bool stopped = stops_find_in(&lane->survey->stops, stops_scope(lane->region, 0), op) != NULL;
+    lane->away = here ? lane->away && stopped : lane->away || stopped;
+    lane->had_failover |= lane->away;
+    bool own = owner_of(op) == lane->region || (op->home == 0 && lane->away && lane->has_own);
+    bool strayed = own && !here && !lane->had_failover;
     lane->written |= op->at_endpoint && here;
     lane->has_own |= own;
     lane->has_others |= !own || strayed;
@@ -58,17 +64,20 @@ static bool is_success(const struct lane *lane, const struct history_op *op)
            (!is_shared(lane) || lane->unruly || owner_of(op) == lane->region);
 }
 
+/* Names the outage after the stop that began nearest to it. A crash has no such stop. */
 static struct failover_mark mark_start(const struct lane *lane, const struct incident *outage)
 {
     const struct failover_options *options = lane->survey->options;
     struct rto_fault stop = {outage->from_ns, outage->to_ns, outage->regions, true,
                              lane->table,     "outage"};
+    uint64_t nearest_ns = UINT64_MAX;
     for (uint32_t i = 0; i < options->fault_count; i++) {
         const struct rto_fault *fault = &options->faults[i];
+        uint64_t apart_ns = (uint64_t)llabs((int64_t)(fault->from_ns - stop.from_ns));
         if (fault->stops && fault->regions & stop.regions && fault->from_ns < stop.to_ns &&
-            fault->to_ns > stop.from_ns) {
+            fault->to_ns > stop.from_ns && apart_ns < nearest_ns) {
             stop.verb = fault->verb;
-            break;
+            nearest_ns = apart_ns;
         }
     }
     return (struct failover_mark){outage->from_ns, .stop = stop};
@@ -131,7 +140,6 @@ static void follow_lane(struct lane lane)
             pass_request(&lane, lane.requests.at++->op);
         if (lane.used || !lane.begun)
             measure_outage(&lane, outage);
-        lane.had_outage = true;
     }
 }
 

@@ -4,7 +4,7 @@
 
 #include "tests/lib/check/program_make.h"
 
-static struct incident outages[2];
+static struct incident unreachable_span;
 static struct incidents incidents;
 static struct failover_options options;
 static struct failover_table tables[TABLE_END];
@@ -34,8 +34,8 @@ static int begin(void **state)
     (void)state;
     history_deinit(&history);
     history = new_history();
-    outages[0] = (struct incident){INCIDENT_UNREACHABLE, 1 << HOME, 1000 * MS, 9000 * MS, 0};
-    incidents = (struct incidents){outages, .count = 1};
+    unreachable_span = (struct incident){INCIDENT_UNREACHABLE, 1 << HOME, 1000 * MS, 9000 * MS, 0};
+    incidents = (struct incidents){&unreachable_span, .count = 1};
     options = (struct failover_options){true,
                                         .tables = tables,
                                         .table_count = TABLE_END,
@@ -114,18 +114,23 @@ static void another_regions_writer_hides_nothing(void **state)
     assert_int_equal(bound_ms(), RTO_UNKNOWN);
 }
 
-static void an_earlier_failover_is_no_stray(void **state)
+static void an_earlier_failover_is_no_other_writer(void **state)
 {
-    (void)state;
-    outages[1] = outages[0];
-    outages[0].to_ns = 1200 * MS;
-    outages[1].from_ns = 2000 * MS;
-    incidents.count = 2;
-    history.ops[0].home = 1 + HOME;
-    order(SPARE, 1100)->home = 1 + HOME;
-    order(HOME, 1300)->home = 1 + HOME;
-    order(SPARE, 2700)->home = 1 + HOME;
-    assert_int_equal(bound_ms(), 700);
+    const struct rto_fault errors = {600 * MS, 700 * MS, 1 << HOME, .stops = true};
+    for (uint8_t has_rules = 0; has_rules < 2; has_rules++) {
+        begin(state);
+        options.on_outage = NULL;
+        options.faults = &errors;
+        options.fault_count = 1;
+        uint8_t home = history.ops[0].home = has_rules ? 1 + HOME : 0;
+        order(HOME, 620)->home = home;
+        order(SPARE, 650)->home = home;
+        order(SPARE, 800)->home = home;
+        order(SPARE, 1700)->home = home;
+        assert_int_equal(bound_ms(), 700);
+        order(HOME, 750)->home = home; /* both Regions have taken writes after the stop */
+        assert_int_equal(bound_ms(), has_rules ? 700 : RTO_UNKNOWN);
+    }
 }
 
 static void a_program_that_tells_its_waits_must_only_fail_over(void **state)
@@ -157,7 +162,7 @@ int main(void)
         cmocka_unit_test_setup(only_tables_that_may_use_the_endpoint_count, begin),
         cmocka_unit_test_setup(a_table_that_is_only_read_waits_for_a_read, begin),
         cmocka_unit_test_setup(another_regions_writer_hides_nothing, begin),
-        cmocka_unit_test_setup(an_earlier_failover_is_no_stray, begin),
+        cmocka_unit_test_setup(an_earlier_failover_is_no_other_writer, begin),
         cmocka_unit_test_setup(a_program_that_tells_its_waits_must_only_fail_over, begin),
         cmocka_unit_test_setup(a_connect_that_hangs_raises_the_bound, begin),
     };

@@ -69,6 +69,7 @@ static const struct {
     [GAP_TABLE_UNREADABLE] = {.intact = ALL_BUT(LOST | ONLY(LOST_OTHER) | ONLY(MISSING))},
     [GAP_TABLE_UNTRACED] = {.intact = ALL_BUT(MISSING_WRITES | FINDINGS)},
     [GAP_TABLE_EMPTIED] = {.intact = ALL_BUT(LOST | ONLY(MISSING))},
+    [GAP_SELF_REFUSED] = {.intact = ALL_BUT(ONLY(MISSING)), .bounded = ONLY(MISSING)},
     [GAP_LOSS_CUT_OFF] = {.intact = ALL_BUT(ONLY(RPO_TIME))},
     [GAP_STORE_GONE] = {.intact = ALL_BUT(MISSING_WRITES)},
     [GAP_REPLICA_UNHEARD] = {.intact = ALL_BUT(MISSING_WRITES)},

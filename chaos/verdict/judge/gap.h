@@ -28,6 +28,7 @@ enum gap_kind {
     GAP_TABLE_UNREADABLE, /* it lacks its KMS key, and may have the only copy of a write */
     GAP_TABLE_UNTRACED,   /* it was never made, or it ended in a way that cannot be counted */
     GAP_TABLE_EMPTIED,    /* it was lost with items whose writes are not known */
+    GAP_SELF_REFUSED,     /* missing writes that only a failed condition has confirmed */
     GAP_LOSS_CUT_OFF,     /* a loss within the span may have taken writes from before it */
     GAP_STORE_GONE,       /* since the last start, and its log numbers were not saved */
     GAP_REPLICA_UNHEARD,  /* it has not answered since the start; `text` is its Region */

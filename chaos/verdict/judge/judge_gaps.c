@@ -119,6 +119,8 @@ void judge_gaps(struct outcome *outcome)
     add_event(outcome, EVIDENCE_AWS_UNSEEN, GAP_CALLS_UNSEEN);
     add_event(outcome, EVIDENCE_FAULTS_UNSEEN, GAP_FAULTS_UNSEEN);
     add_tables(outcome);
+    add_if(outcome->missing.self_refused > 0, outcome,
+           (struct gap){GAP_SELF_REFUSED, .count = outcome->missing.self_refused});
     if (outcome_is_program(outcome)) {
         add_proxies(outcome);
         add_stops(outcome);

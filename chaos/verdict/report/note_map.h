@@ -247,7 +247,7 @@ NOTE(MORE_ITEMS, FIGURE, "", "and {count} write[|s] in {tables} more table[|s]")
 NOTE(FULL_LIST, FIGURE, "", "`tidemark rpo` lists more.")
 NOTE(UNEXPLAINED, WARNING, "Missing", "{count} write[ is|s are] missing for no known reason.",
      "Report this as a bug of Tidemark.")
-NOTE(SELF_REFUSED, WARNING, "Missing", "{count} write[|s] took effect, failed [its|their] own "
+NOTE(SELF_REFUSED, CAVEAT, "Missing", "{count} write[|s] took effect, failed [its|their] own "
      "retry's condition, and [is|are] missing, such as on {item}.")
 NOTE(RESURRECTED_ITEM, FIGURE, "Came back",
      "{item}: its delete in {region} found nothing to delete.")
@@ -432,6 +432,8 @@ DOUBT(DOWNTIME_UNSEEN, "It is not known what the other Regions had during an out
       "Kill the Region for a second or more while another one serves, and do not pause it.")
 DOUBT(AGE_CUT_OFF, "The oldest lost write may be from before the time that was judged.",
       "Choose a --since that reaches back to the last write that was replicated.")
+DOUBT(PERHAPS_CONFIRMED, "The program may have taken the failed condition of {count} missing "
+      "write[|s] for a success.", "If it does, count such writes as missing.")
 DOUBT(TABLE_EMPTIED, "Table {table} is lost, and may have had items that no judged write made.",
       "Count all its items as lost, and give it a replica.")
 DOUBT(LOSSES_UNCOUNTED, "The losses could not be counted<: {why}>.", "Read the page's checks.")

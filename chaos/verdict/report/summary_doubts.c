@@ -60,6 +60,8 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
         return note_add(summary, NOTE_LOSSES_UNCOUNTED, gap->text);
     case GAP_TABLE_EMPTIED:
         return note_add(summary, NOTE_TABLE_EMPTIED, gap->table);
+    case GAP_SELF_REFUSED:
+        return note_add(summary, NOTE_PERHAPS_CONFIRMED, gap->count);
     case GAP_LOSS_CUT_OFF:
         return note_add(summary, NOTE_AGE_CUT_OFF);
     case GAP_STORE_GONE:

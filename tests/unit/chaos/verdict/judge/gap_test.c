@@ -47,6 +47,7 @@ static const struct {
     [GAP_TABLE_UNREADABLE] = {.note = "key_lost", SIZES COUNTS " lost_other "},
     [GAP_TABLE_UNTRACED] = {.note = "losses_uncounted", LOSSES FINDINGS},
     [GAP_TABLE_EMPTIED] = {.note = "table_emptied", SIZES COUNTS},
+    [GAP_SELF_REFUSED] = {.note = "perhaps_confirmed", .from_1_to_4 = " missing "},
     [GAP_LOSS_CUT_OFF] = {.note = "age_cut_off", " rpo_seconds "},
     [GAP_STORE_GONE] = {.note = "store_gone", LOSSES},
     [GAP_REPLICA_UNHEARD] = {.note = "replica_unheard", LOSSES},

@@ -392,6 +392,7 @@ static void a_lost_write_is_named_if_its_retry_failed_on_it(void **state)
             ship(model, US, EU);
         replicas_wipe(model, US);
         assert_int_equal(judge(model)->count, 0);
+        assert_true(measure(&model->outcome, METRIC_MISSING).most == !shipped);
         assert_notes(&model->outcome,
                      shipped ? "!self_refused"
                              : "self_refused {'count':1,'item':{'key':'1','table':'orders'}}");

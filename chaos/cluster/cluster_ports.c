@@ -11,7 +11,6 @@
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/baseline_files.h"
-#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
 enum { LINK_NAME_BYTES = 96 };
@@ -194,8 +193,9 @@ static bool hold_endpoint(struct region_process *region, struct buf *error)
     uint32_t port = first == 0 ? 0 : first + region->index;
     struct address address = region->address;
     address.port = (uint16_t)port;
-    int drawn cleanup(file_close) = port == 0 ? address_hold(&address) : -1;
+    int drawn = port == 0 ? address_hold(&address) : -1;
     int held = port > UINT16_MAX ? -ERANGE : address_hold(&address);
+    file_close(&drawn);
     if (held < 0)
         return text_fail(
             error, "the endpoint of %s can't have port %u: %s; choose another --endpoint-port",

@@ -76,7 +76,8 @@ def state(cluster, helper):
     seen = {"links": [(link["state"], link["delay_ms"]) for link in helper.request("GET", "/v1/links")],
             "faults": sorted((fault["verb"], fault["target"], fault.get("scope")) for fault in listed(helper))}
     for region in helper.request("GET", "/v1/regions"):
-        seen[region["name"]] = {key: region[key] for key in region.keys() - {"pid", "address", "api_faults"}}
+        seen[region["name"]] = {key: region[key]
+                                for key in region.keys() - {"pid", "address", "endpoint", "api_faults"}}
         if region["state"] != "running":
             continue
         client = cluster.client(region["name"])

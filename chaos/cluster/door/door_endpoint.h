@@ -4,8 +4,8 @@
 
 /* A Region's endpoint is a further listener of the front door that serves only this Region. So
  * connecting to it can fail, as on AWS: it refuses connections or drops their packets, as the
- * Region's state and faults ask. A failed connect is in no journal, so the endpoint records when it
- * was closed, and what it saw of clients meanwhile. */
+ * Region's state and faults ask. The endpoint records when it was unreachable, because a refused
+ * connect leaves no trace. Dropped connects and failed lookups get rows in the journal. */
 
 #include "chaos/cluster/door/door.h"
 

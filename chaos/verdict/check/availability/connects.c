@@ -20,9 +20,8 @@ struct lane {
     bool begun;                   /* it has used some endpoint */
     bool used, written;           /* at this endpoint */
     bool has_own, has_others;     /* writes that belong to this Region, and to others */
-    bool unruly;                  /* a write has no home, or this home's was sent elsewhere */
-    bool
-        away; /* writes went elsewhere during a stop of this Region, and none has come back since */
+    bool homes_unclear;           /* a write here has no home, or this home has had a stray */
+    bool away;                    /* its writes have failed over, and have not come back */
     bool had_failover;
 };
 
@@ -32,6 +31,7 @@ static uint8_t owner_of(const struct history_op *op)
     return op->home != 0 ? op->home - 1 : op->region;
 }
 
+/* Updates the flags. A write that has failed over is neither a stray nor another Region's own. */
 static void pass_request(struct lane *lane, const struct history_op *op)
 {
     bool here = op->region == lane->region;
@@ -47,7 +47,7 @@ static void pass_request(struct lane *lane, const struct history_op *op)
     lane->written |= op->at_endpoint && here;
     lane->has_own |= own;
     lane->has_others |= !own || strayed;
-    lane->unruly |= (here && op->home == 0) || strayed;
+    lane->homes_unclear |= (here && op->home == 0) || strayed;
 }
 
 static bool is_shared(const struct lane *lane)
@@ -61,7 +61,7 @@ static bool is_success(const struct lane *lane, const struct history_op *op)
     if (!(lane->begun ? lane->written : lane->ever_written))
         return history_is_good(op) && !survey_is_acknowledged(op);
     return survey_is_acknowledged(op) &&
-           (!is_shared(lane) || lane->unruly || owner_of(op) == lane->region);
+           (!is_shared(lane) || lane->homes_unclear || owner_of(op) == lane->region);
 }
 
 /* Names the outage after the stop that began nearest to it. A crash has no such stop. */
@@ -111,7 +111,7 @@ static void measure_outage(const struct lane *lane, const struct incident *outag
         raise_pause(&longest, last, (struct failover_mark){.at_ns = lane->end_ns});
     if (last.op == NULL)
         longest.ns = RTO_UNKNOWN;
-    else if (is_shared(lane) && lane->unruly)
+    else if (is_shared(lane) && lane->homes_unclear)
         longest = (struct failover_wait){RTO_UNKNOWN, FAILOVER_OF_TABLE, FAILOVER_TABLE_SHARED,
                                          .from = start};
     if (!moved || !lane->all_timed)

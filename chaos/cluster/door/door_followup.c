@@ -15,6 +15,7 @@ enum expected {
     OLDER_PAGE, /* of such a place: the one before */
     RETRY,      /* of a place whose answer was lost: itself */
     REPETITION, /* of the body of such a call, and of its shape and first item */
+    STREAK,     /* of a shape and an item: the count of its lost answers in a row */
     RETRIES     /* of a shape, and of 0 for all: their count */
 };
 
@@ -177,6 +178,34 @@ static void take_retry(struct door_trace *trace, uint32_t place)
     set_remove(trace->expected, key_of(RETRY, place));
 }
 
+/* Lists the streak of each written item, and returns their number. Each shape has its own streaks,
+ * or three writes of a test's setup would shield the write under test. */
+static uint32_t list_streaks(const struct trace_try *attempt, uint64_t ret[TAIL_ITEMS_MAX])
+{
+    const struct tail *tail = &attempt->tail;
+    uint32_t count = 0;
+    for (const struct tail_table *at = tail->tables; at < tail->tables + tail->table_count; at++) {
+        uint64_t table = hash_on(attempt->call->named_shape, at->name);
+        for (uint32_t i = 0; i < at->item_count && count < TAIL_ITEMS_MAX; i++)
+            if (door_trace_is_written(tail, &at->items[i]))
+                ret[count++] = key_of(STREAK, hash_on(table, at->items[i].key));
+    }
+    return count;
+}
+
+/* Ends the write's streaks if one of them is full. Returns whether it did. */
+static bool end_streaks(struct door_trace *trace, const struct trace_try *attempt)
+{
+    uint64_t streaks[TAIL_ITEMS_MAX];
+    uint32_t count = list_streaks(attempt, streaks);
+    bool is_full = false;
+    for (uint32_t i = 0; i < count; i++)
+        is_full |= set_get(trace->expected, streaks[i]) >= DOOR_LOST_IN_A_ROW_MAX;
+    for (uint32_t i = 0; i < count && is_full; i++)
+        set_remove(trace->expected, streaks[i]);
+    return is_full;
+}
+
 /* While an SDK has a retry to make, an equal call is another one. It is spared all the same. */
 bool door_followup_answer(struct door_trace *trace, const struct trace_try *attempt)
 {
@@ -185,6 +214,7 @@ bool door_followup_answer(struct door_trace *trace, const struct trace_try *atte
         take_retry(trace, place_of(trace, attempt));
         return false;
     }
+    bool ends_streak = end_streaks(trace, attempt);
     hash_repetition(attempt, hashes);
     for (size_t i = 0; i < array_len(hashes); i++) {
         uint32_t place = set_get(trace->expected, hashes[i]);
@@ -196,13 +226,15 @@ bool door_followup_answer(struct door_trace *trace, const struct trace_try *atte
     }
     uint32_t awaited = set_get(trace->expected, key_of(RETRIES, 0));
     bool of_new_shape = set_get(trace->expected, key_of(RETRIES, attempt->call->named_shape)) == 0;
-    return awaited < (of_new_shape ? 2 * DOOR_AWAITED_MAX : DOOR_AWAITED_MAX);
+    return !ends_streak && awaited < (of_new_shape ? 2 * DOOR_AWAITED_MAX : DOOR_AWAITED_MAX);
 }
 
 void door_followup_expect_retry(struct door_trace *trace, const struct trace_try *attempt)
 {
-    uint64_t hashes[2];
+    uint64_t hashes[2], streaks[TAIL_ITEMS_MAX];
     uint32_t place = place_of(trace, attempt);
+    for (uint32_t i = 0, count = list_streaks(attempt, streaks); i < count; i++)
+        set_put(&trace->expected, streaks[i], set_get(trace->expected, streaks[i]) + 1);
     hash_repetition(attempt, hashes);
     for (size_t i = 0; i < array_len(hashes); i++)
         set_put(&trace->expected, hashes[i], place);

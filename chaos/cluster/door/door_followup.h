@@ -14,6 +14,9 @@
  * story loses no answer while this many calls await their retry. Up to twice as many wait if their
  * shapes differ, so that one test's parallel writes do not shield the tests beside it. */
 enum { DOOR_AWAITED_MAX = 16 };
+/* A lease lock writes a new token in each attempt, so it needs a first try that is answered. After
+ * this many lost answers in a row on one item, a wide story lets one write through. */
+enum { DOOR_LOST_IN_A_ROW_MAX = 3 };
 
 /* Of a first try, before it goes to its Region. Returns a bit for each kind that must spare it. */
 unsigned door_followup_request(struct door_trace *trace, const struct trace_try *attempt);

@@ -264,6 +264,18 @@ class Kinds(StruckCalls):
             self.assertEqual([is_lost("others", pk) for pk in "ab"], [True, False])
             self.assertEqual([is_lost("points", pk) for pk in ("0", "1", "c", "d")], [False, False, True, False])
 
+    def test_a_wide_story_lets_each_fourth_attempt_at_a_lease_lock_through(self):
+        def takes(token, condition="attribute_not_exists(n) OR n < :n"):
+            for _ in range(2):  # the retry meets the first try's token
+                with suppress(Unknown, ApiError), closing(Client(USA, self.cluster.front)) as client:
+                    client.call("PutItem", TableName="points", Item={**key("lock"), "n": {"N": str(token)}},
+                                ConditionExpression=condition, ExpressionAttributeValues={":n": {"N": str(token)}})
+                    return True
+            return False
+        with self.replay("lost-answer@all", "passed"):
+            self.assertEqual([token for token in range(1, 12) if takes(token)], [4, 8])
+            self.assertFalse(takes(12, "n < :n"), "another shape has a count of its own")
+
     def test_dropped_keys_and_an_unread_page_are_hazards(self):
         def write(sent_again):
             puts = [{"PutRequest": {"Item": {**key(pk), "n": {"N": "1"}}}} for pk in "abcd"]

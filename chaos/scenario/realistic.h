@@ -3,7 +3,7 @@
 #define SCENARIO_REALISTIC_H
 
 /* The defaults of `--realistic`: round trips and replication lag as they were measured on AWS.
- * docs/guides/replication-lag.md credits the sources. */
+ * docs/start/will-this-hold-on-aws.md credits the sources. */
 
 #include <stdint.h>
 

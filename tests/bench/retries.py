@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Counts the tries of each SDK at a killed and at a frozen Region, and times the call until the SDK gives up.
 
-The programs are those of docs/examples/sdks, and docs/start/first-failover.md has the method and the results.
+The programs are those of docs/examples/sdks, and docs/guides/sdks.md has the method and the results.
 It needs the SDKs that `./check sdks` installs, and takes about 15 minutes, nearly all of it waiting."""
 
 import statistics

@@ -50,8 +50,8 @@ class Debian12(unittest.TestCase):
         self.assertEqual(status, 0, f"{log}:\n{text[-4000:]}")
         return text
 
-    def follow_the_first_failover(self):
-        page = [block for block in blocks(Path(ROOT, "docs/start/first-failover.md")) if block.is_checked_as("sh")]
+    def break_things_by_hand(self):
+        page = [block for block in blocks(Path(ROOT, "docs/guides/breaking-things.md")) if block.is_checked_as("sh")]
         up, *rest = (f"{{\n{block.text}}} >/tmp/output-{number}" for number, block in enumerate(page))
         self.shell("up", "\n".join(["export TIDEMARK_UP_DETACH=1", f"time {up}",
                                     "trap 'build/release/tidemark stop' EXIT",
@@ -63,7 +63,7 @@ class Debian12(unittest.TestCase):
 
     def test_up_and_check(self):
         self.assertEqual(self.root.compilers(), [])
-        self.follow_the_first_failover()
+        self.break_things_by_hand()
         checked = self.shell("check", "./check")
         self.assertRegex(checked, r"\n[1-9]\d* passed, 0 failed, \d+ skipped\n$")
         self.assertNotRegex(checked, r"skipped.*(installed|npm ci)")

@@ -16,7 +16,7 @@ Marks are comments on the lines just before a block:
     <!-- tested by: PATH -->    this test runs the example instead
     <!-- not run: REASON -->    the example cannot run in a test
 
-`harness/manual_test.py Examples.test_first_failover` runs one page."""
+`harness/manual_test.py Examples.test_lost_writes` runs one page."""
 
 import concurrent.futures
 import functools

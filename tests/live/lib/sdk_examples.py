@@ -57,9 +57,10 @@ def build(folder, add=None):
 
 
 def documented_errors():
-    """Returns the tables of the manual's sdk-errors.md as {fault: {SDK: the words of its error}}."""
+    """Returns the manual's tables of errors as {fault: {SDK: the words of its error}}."""
     errors = {}
-    for line in re.findall(r"(?m)^\| (.*) \|$", Path(ROOT, "docs/reference/sdk-errors.md").read_text()):
+    tables = Path(ROOT, "docs/guides/sdks.md").read_text().partition("## The errors of each SDK")[2]
+    for line in re.findall(r"(?m)^\| (.*) \|$", tables):
         fault, *cells = line.split(" | ")
         if fault == "fault":
             names = cells

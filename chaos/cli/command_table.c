@@ -565,10 +565,13 @@ const struct command command_table[] = {
      "temporary, unless the command line names them. The program finds the cluster at "
      "AWS_ENDPOINT_URL_DYNAMODB. A suite with a fixed endpoint needs --port.\n\n"
      "Kinds of faults, by group:\n"
-     "  requests  lost-answer, refused, unprocessed, short-page, stale-read\n"
-     "  regions   region-outage, region-loss, torn-transaction\n"
-     "  all       these, and conflict, late-write, crash\n\n"
-     "A target is lost-answer, unprocessed, short-page or stale-read at one shape of call. A "
+     "  requests     lost-answer, refused, unprocessed, short-page, stale-read\n"
+     "  regions      region-outage, region-loss, torn-transaction\n"
+     "  replication  lag, overtaken\n"
+     "  all          these, and conflict, late-write, crash, failed-after-write,\n"
+     "               empty-page\n\n"
+     "A target is lost-answer, unprocessed, short-page, stale-read, lag, overtaken or "
+     "empty-page at one shape of call. A "
      "search passes only if each target has met its fault.\n\n"
      "Exit code: 0 no finding, 1 a finding, 2 not understood or Tidemark failed, 3 a target is not "
      "met, a test fails without a fault or only unsteadily, no request came, no story was tried, "
@@ -576,6 +579,8 @@ const struct command command_table[] = {
      .usage = "-- PROGRAM...", .has_program = true, .has_cluster = true, .offline = true,
      OPTIONS({"faults", "KINDS", "Kinds and groups, with commas between them (default: requests)",
               MEMBER(explore.faults)},
+             {"lag", "TIME", "How late a write is in the group replication, up to 5s (default: "
+              "1.5s)", MEMBER(explore.lag)},
              {"check", "COMMAND", "A shell command that must pass after each run, once all is "
               "healed", MEMBER(explore.check)},
              {"replay", "STORY", "Run only this story, and show the program's output",

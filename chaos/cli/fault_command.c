@@ -205,8 +205,10 @@ void request_command_help(struct buf *to)
 {
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
         const struct request_fault_info *info = request_fault_info(kind);
-        buf_printf(to, "\n\n%s (%s%s): %s.", info->name, info->fits,
-                   kind == REQUEST_CRASH ? "; only in `tidemark explore`" : "", info->effect);
+        buf_printf(
+            to, "\n\n%s (%s%s): %s.", info->name, info->fits,
+            kind == REQUEST_CRASH || request_fault_lags(kind) ? "; only in `tidemark explore`" : "",
+            info->effect);
     }
 }
 

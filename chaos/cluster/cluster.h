@@ -190,6 +190,7 @@ struct cluster {
     struct door_endpoints *endpoints; /* NULL: the front door is not open */
     void (*update_endpoint)(struct region_process *region, enum region_notice notice);
     bool stopping, resetting;
+    uint32_t story_lag_ms; /* of all logs, while a story has a late write (door/door_lag.h) */
     bool searching; /* a search has pushed its baseline; resets leave out `realistic` and `lag` */
     bool before_ready; /* of `up`, which then ends if a Region can't start */
     uv_timer_t stop_timer;

@@ -108,6 +108,9 @@ json_t *region_lag_rules(const struct region_process *region)
             json_array_append_new(
                 rules, json_pack("{s:s, s:I}", "to", region_id_name(to), "lag_ms", lag_ms));
     }
+    if (region->cluster->story_lag_ms > 0)
+        json_array_append_new(
+            rules, json_pack("{s:I}", "extra_ms", (json_int_t)region->cluster->story_lag_ms));
     json_array_extend(rules, region->lag_faults);
     return rules;
 }

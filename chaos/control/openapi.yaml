@@ -907,10 +907,12 @@ routes:
         faults:
           type: array
           items: {type: string}
-          description: Kinds of faults, and the groups `requests`, `regions` and `all`. The default is `requests`.
+          description: Kinds of faults, and the groups `requests`, `regions`, `replication` and `all`.
+            The default is `requests`.
         depth: {type: integer, minimum: 1, maximum: 4, default: 1, description: The most faults in one run.}
         runs: {type: integer, minimum: 1, maximum: 1000000, default: 1000, description: The budget of runs.}
         time_ms: {type: integer, minimum: 1, default: 600000, description: The budget of time.}
+        lag_ms: {type: integer, minimum: 1, maximum: 5000, default: 1500, description: How late a late write is.}
         shard: {$ref: "#/components/schemas/SearchShard"}
         replay:
           type: string
@@ -4010,6 +4012,7 @@ components:
         unmatched: {type: integer, description: The other calls of the longer of those runs.}
         coverage: {$ref: "#/components/schemas/SearchCoverage"}
         ended_by: {enum: [time, runs, null], description: The budget that has left out a run.}
+        lag_ms: {type: integer, description: "How late a late write was, if the search has such a fault."}
         unfitted: {type: array, items: {type: string}, description: The kinds that fit no call.}
         wide: {type: integer, description: The planned wide stories that have run.}
         stories: {type: integer, description: "The stories that were planned, less those that hold a failing one."}
@@ -4150,6 +4153,7 @@ components:
         stale: {type: boolean, description: The read has missed a write of the program.}
         fault: {type: [string, "null"], description: The kind that has struck it.}
         detail: {type: string, description: "More about that fault, or nothing."}
+        missed: {type: integer, description: "The `place` of a write in another Region that it has missed, if any."}
         try_count: {type: integer, description: How often the client has sent it.}
         tries:
           description: The first four.

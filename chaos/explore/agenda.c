@@ -50,7 +50,9 @@ static void add_story(struct agenda *agenda, const struct agenda_entry *parent,
     if (entry.story.count == 1 && !agenda_is_of_shard(agenda->options, &entry.story))
         return;
     agenda->added++;
-    struct agenda_queue *queue = &agenda->queues[parent->story.count * AGENDA_RANKS + entry.rank];
+    bool added = agenda->options->all && (story_kinds(&entry.story) & REQUEST_KINDS_ADDED) != 0;
+    struct agenda_queue *queue =
+        &agenda->queues[added * AGENDA_QUEUES + parent->story.count * AGENDA_RANKS + entry.rank];
     /* Twice the budget, since a story that holds a failing one takes no run. */
     if (queue->count == AGENDA_QUEUE_MAX || queue->count / 2 >= agenda->options->runs)
         return;
@@ -62,10 +64,25 @@ static void add_story(struct agenda *agenda, const struct agenda_entry *parent,
     queue->entries[queue->count++] = entry;
 }
 
+static void add_overtaken(struct agenda *agenda, const struct agenda_entry *parent,
+                          const struct call *call, uint32_t rank)
+{
+    for (uint32_t item = 0; item < call->replication.item_count; item++) {
+        if (!call_is_noticed(call, item))
+            continue;
+        add_story(agenda, parent, call_overtaken(call, item), rank);
+        rank = rank == 0 ? 1 : rank;
+    }
+}
+
 /* Only the first variant has the best rank. */
 static void add_variants(struct agenda *agenda, const struct agenda_entry *parent,
                          const struct call *call, enum request_fault kind, uint32_t rank)
 {
+    /* At a single item, both kinds would make the same run. */
+    if (kind == REQUEST_LAG && call->replication.item_count == 1 &&
+        agenda->options->kinds >> REQUEST_OVERTAKEN & 1)
+        return;
     bool torn = kind == REQUEST_TORN_TRANSACTION;
     uint32_t count = torn ? call->part_count : 1;
     if (kind == REQUEST_REGION_OUTAGE || kind == REQUEST_REGION_LOSS)
@@ -78,15 +95,16 @@ static void add_variants(struct agenda *agenda, const struct agenda_entry *paren
     }
 }
 
-/* A program that has lost a Region is not asked to outlive the loss of another. */
+/* A program that has lost a Region is not asked to outlive the loss of another. No Region is
+ * lost in a story that delays replication. */
 static unsigned kinds_after(const struct agenda *agenda, const struct story *story)
 {
-    unsigned losing = 0, struck = 0;
+    unsigned losing = 0, struck = story_kinds(story);
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++)
         losing |= (unsigned)(request_fault_info(kind)->group == REQUEST_GROUP_REGIONS) << kind;
-    for (uint32_t i = 0; i < story->count; i++)
-        struck |= 1u << story->steps[i].kind;
-    return agenda->options->kinds & ~(struck & losing ? losing : 0);
+    if (struck & losing)
+        return agenda->options->kinds & ~(losing | REQUEST_KINDS_REPLICATION);
+    return agenda->options->kinds & ~(struck & REQUEST_KINDS_REPLICATION ? losing : 0);
 }
 
 void agenda_add(struct agenda *agenda, const struct agenda_entry *parent, const struct call *calls,
@@ -114,8 +132,11 @@ void agenda_add(struct agenda *agenda, const struct agenda_entry *parent, const 
                 continue;
             uint32_t nth = ++shape->seen[kind];
             bool second = nth == 2 || nth == shape->count[kind];
-            if (kind != REQUEST_REFUSED)
-                add_variants(agenda, parent, &calls[i], kind, nth == 1 ? 0 : second ? 1 : 2);
+            uint32_t rank = nth == 1 ? 0 : second ? 1 : 2;
+            if (kind == REQUEST_OVERTAKEN)
+                add_overtaken(agenda, parent, &calls[i], rank);
+            else if (kind != REQUEST_REFUSED)
+                add_variants(agenda, parent, &calls[i], kind, rank);
             else if (nth == 1)
                 add_variants(agenda, parent, &calls[i], kind, AGENDA_RANKS - 1);
         }
@@ -123,10 +144,10 @@ void agenda_add(struct agenda *agenda, const struct agenda_entry *parent, const 
     HASH_CLEAR(hh, shapes);
 }
 
-bool agenda_take(struct agenda *agenda, struct agenda_entry *ret)
+bool agenda_take(struct agenda *agenda, bool added, struct agenda_entry *ret)
 {
-    for (size_t i = 0; i < array_len(agenda->queues); i++) {
-        struct agenda_queue *queue = &agenda->queues[i];
+    for (int i = 0; i < AGENDA_QUEUES; i++) {
+        struct agenda_queue *queue = &agenda->queues[added * AGENDA_QUEUES + i];
         if (queue->taken < queue->count) {
             *ret = queue->entries[queue->taken++];
             return true;

@@ -17,13 +17,13 @@ static bool varies(const struct covered_shape *shape)
 void coverage_init(struct coverage *coverage, const struct plain *plain, unsigned kinds)
 {
     const struct trace *runs[PLAIN_RUNS] = {&plain->first, &plain->trace};
-    unsigned wide_kinds = 0;
+    unsigned target_kinds = kinds & 1u << REQUEST_OVERTAKEN;
     *coverage = (struct coverage){0};
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++)
-        wide_kinds |= (unsigned)request_fault_is_wide(kind) << kind & kinds;
+        target_kinds |= (unsigned)request_fault_is_wide(kind) << kind & kinds;
     for (int i = 0; i < PLAIN_RUNS; i++)
         calls_each(call, runs[i])
-            if ((call->fits & wide_kinds) != 0)
+            if ((call->fits & target_kinds) != 0)
                 shapes_append(&coverage->index, call->shape);
     shapes_sort(&coverage->index);
     coverage->shapes = xcalloc(coverage->index.count + 1, sizeof(*coverage->shapes));
@@ -36,7 +36,7 @@ void coverage_init(struct coverage *coverage, const struct plain *plain, unsigne
                 continue;
             shape->call = shape->call != NULL ? shape->call : call;
             shape->call_counts[i]++;
-            shape->fits |= call->fits & wide_kinds;
+            shape->fits |= call->fits & target_kinds;
         }
     }
     for (uint32_t i = 0; i < coverage->index.count; i++)

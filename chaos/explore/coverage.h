@@ -5,7 +5,9 @@
 /* Tracks the targets of a search. A target is a kind of fault that has a wide story, at a shape of
  * call that the kind fits in one of the two runs without a fault. It is met once a story of that
  * kind has reached a call of that shape. report_coverage.c gives the verdict, because shards are
- * judged together. */
+ * judged together.
+ *
+ * `overtaken` has targets too, which planner_replication.c meets. */
 
 #include "chaos/explore/plain.h"
 

@@ -12,10 +12,15 @@
 
 enum { CALLS_BEFORE = 6, CALLS_AFTER = 8 }; /* that a diagram shows around a fault */
 
-/* The calls that an entry tells. */
+/* Whether an entry describes this call. */
+static bool is_told(const struct call *call, const struct call *only)
+{
+    return only == NULL ? call->struck != NULL : call == only;
+}
+
 #define told_each(call, trace, only)                                                               \
     calls_each(call, trace)                                                                        \
-        if (call->struck != NULL && ((only) == NULL || call == (only)))
+        if (is_told(call, only))
 
 static uint64_t group_of(const struct trace *trace, const struct call *only)
 {
@@ -63,6 +68,10 @@ static const struct call *choose_example(const struct trace *trace, const struct
             return NULL;
         if (marked == NULL &&
             (finding_is_hazard(call, trace, plain) || call->tries[1].error != call->tries[0].error))
+            marked = call;
+        /* A test stops at its failure, so the last write that was missed is the likeliest cause. */
+        if (call->replication.miss != MISS_NONE &&
+            (marked == NULL || call->replication.missed_by > marked->replication.missed_by))
             marked = call;
     }
     return marked != NULL ? marked : first;
@@ -123,15 +132,23 @@ static const struct telling {
     [REQUEST_CRASH] = {"The program was killed after ", " was carried out, and was started again.",
                        "Make writes that belong together one transaction, or let the program see "
                        "at its start what it has done already."},
+    [REQUEST_LAG] =
+        {"", " reached the other Regions late.",
+         "Not even ConsistentRead sees the newest writes of another Region. Read in the Region "
+         "that wrote, poll until the write is there, or use a strong table."},
+    [REQUEST_OVERTAKEN] =
+        {"", " reached the other Regions late, while other writes were on time.",
+         "Items replicate one by one and in no order, even those of a transaction. Wait for each "
+         "item that you need, keep what must agree in one item, or read in the Region that wrote."},
+    [REQUEST_FAILED_AFTER_WRITE] =
+        {"", " was carried out, but the program got status 500.",
+         "After status 500, a write may or may not have happened. Read the item to find out, or "
+         "make the write safe to repeat and send it again."},
+    [REQUEST_EMPTY_PAGE] =
+        {"", " got an empty page, although its shard had more records.",
+         "An empty page is not the end of a shard. Read on with NextShardIterator until there is "
+         "none, or until you have the record that you wait for."},
 };
-
-static bool has_several_regions(const struct trace *trace)
-{
-    calls_each(call, trace)
-        if (call->point.region != trace->calls[0].point.region)
-            return true;
-    return false;
-}
 
 /* Of several items, the first one's key only helps to find the call. */
 static void name_items(const struct call *call, struct buf *to)
@@ -222,10 +239,46 @@ static const char *remedy_for_stale_read(const struct call *call)
     return tellings[REQUEST_STALE_READ].remedy;
 }
 
+/* Describes the conflict between a write and its rival, and returns the remedy. */
+static const char *tell_conflict(const struct trace *trace, const struct call *call, struct buf *to)
+{
+    const struct call_replication *write = &call->replication;
+    const struct call *rival = &trace->calls[write->rival - 1];
+    buf_append_u8(to, ' ');
+    name_call(rival, true, to);
+    buf_append_text(to, " missed it, and wrote the same item.");
+    if (write->granted_twice)
+        add_sentence(to, "Both Regions granted their write's condition.");
+    buf_printf(to, " The write in %s was overwritten.",
+               region_id_name((write->overwritten ? call : rival)->point.region));
+    return write->granted_twice
+               ? "A condition sees only its own Region's copy of the item. Send all writes of an "
+                 "item to one Region, or use a strong table."
+               : "If two Regions write an item at once, the last writer wins with its whole item. "
+                 "Send all writes of an item to one Region, or use a strong table.";
+}
+
+/* Names the call that missed a late write, and returns the remedy. */
+static const char *tell_miss(const struct trace *trace, const struct call *call, struct buf *to)
+{
+    static const char *const endings[] = {
+        [MISS_PAGE] = " read a page before it arrived.",
+        [MISS_FOLLOWER] =
+            " missed a later write to the same partition key, which waited behind it.",
+        [MISS_ITEM] = " missed it."};
+    const struct call_replication *write = &call->replication;
+    if (write->miss != MISS_NONE && write->missed_by != write->rival) {
+        buf_append_u8(to, ' ');
+        name_call(&trace->calls[write->missed_by - 1], true, to);
+        buf_append_text(to, endings[write->miss]);
+    }
+    return write->rival > 0 ? tell_conflict(trace, call, to) : tellings[call->struck->kind].remedy;
+}
+
 static void tell(const struct trace *trace, const struct trace *plain, const struct call *only,
                  struct buf *text, struct buf *remedies)
 {
-    bool several_regions = has_several_regions(trace);
+    bool several_regions = trace_has_several_regions(trace);
     const char *last_remedy = NULL;
     told_each(call, trace, only) {
         enum request_fault kind = call->struck->kind;
@@ -244,6 +297,10 @@ static void tell(const struct trace *trace, const struct trace *plain, const str
         else if (kind == REQUEST_STALE_READ)
             remedy = remedy_for_stale_read(call);
         add_sentence(text, call->detail);
+        if (request_fault_lags(kind))
+            remedy = tell_miss(trace, call, text);
+        if (kind == REQUEST_FAILED_AFTER_WRITE && call->tries[1].wrote)
+            add_sentence(text, "It was sent again, and carried out twice.");
         if (call->unsent > 0)
             buf_printf(text, " The program never sent %s again.",
                        text_counted(call->unsent, "key").text);
@@ -269,60 +326,6 @@ static void tell(const struct trace *trace, const struct trace *plain, const str
         add_sentence(text, "The run failed before its fault struck.");
 }
 
-void finding_note_causes(const struct trace *trace, json_t *notes)
-{
-    if (trace->requests == 0)
-        json_array_append_new(
-            notes, json_string("No request has reached the cluster. If the suite has a fixed "
-                               "endpoint, --port must be its port, such as 8000 or 4566."));
-    calls_each(call, trace) {
-        if (call->tries[0].error != API_RESOURCE_NOT_FOUND || call->point.table[0] == '#')
-            continue;
-        const char *region = region_id_name(call->point.region);
-        json_array_append_new(notes, json_sprintf("The program did not find the table %s in %s. If "
-                                                  "--tables has that table, give --regions %s.",
-                                                  call->table, region, region));
-        return;
-    }
-}
-
-void finding_note_limits(const struct trace *trace, unsigned kinds, json_t *notes)
-{
-    unsigned losing =
-        1u << REQUEST_REGION_OUTAGE | 1u << REQUEST_REGION_LOSS | 1u << REQUEST_TORN_TRANSACTION;
-    const struct call *crossing = NULL;
-    bool tears_further = false;
-    for (uint32_t i = trace->call_count; i-- > 0;) {
-        crossing = trace->calls[i].crosses ? &trace->calls[i] : crossing;
-        tears_further |= trace->calls[i].part_count == STORY_PARTS_MAX;
-    }
-    if (crossing != NULL)
-        json_array_append_new(
-            notes,
-            json_sprintf("Not searched: slow replication. %s no. %u on %s in %s may depend on a "
-                         "write in another Region. On AWS it can miss that write, also with "
-                         "ConsistentRead. Test that with a delayed link, outside a search.",
-                         op_name(crossing->point.operation), crossing->point.number,
-                         crossing->point.table, region_id_name(crossing->point.region)));
-    if (tears_further && kinds >> REQUEST_TORN_TRANSACTION & 1)
-        json_array_append_new(notes,
-                              json_sprintf("Not searched: some ways in which a transaction of more "
-                                           "than three items can tear. Only %d are tried.",
-                                           STORY_PARTS_MAX));
-    if (trace->omitted > 0)
-        json_array_append_new(notes,
-                              json_sprintf("The search sees only the first %d calls of a run, so "
-                                           "%" PRIu64 " calls got no story.",
-                                           TRACE_CALLS_MAX, trace->omitted));
-    if ((kinds & losing) != 0 && trace->single_tables[0] != 0)
-        json_array_append_new(
-            notes,
-            json_sprintf(
-                "These tables have no replica: %s. The loss of their Region destroys them. No "
-                "Region was lost at a call on them alone, and their items tear no transaction.",
-                trace->single_tables));
-}
-
 /* ---- Calls ---- */
 
 static json_t *describe_call(const struct call *call, uint32_t place)
@@ -332,10 +335,11 @@ static json_t *describe_call(const struct call *call, uint32_t place)
     name_items(call, &items);
     for (uint32_t i = 0; i < call->try_count && i < TRACE_TRIES_MAX; i++) {
         const struct call_try *try = &call->tries[i];
-        json_array_append_new(
-            tries, json_pack("{s:s?, s:b, s:b, s:b}", "error",
-                             try->error == API_OK ? NULL : api_error_name(try->error), "served",
-                             try->served, "told", try->told, "wrote", try->wrote));
+        enum api_error error = try->failed ? API_INTERNAL : try->error;
+        json_array_append_new(tries, json_pack("{s:s?, s:b, s:b, s:b}", "error",
+                                               error == API_OK ? NULL : api_error_name(error),
+                                               "served", try->served, "told",
+                                               try->told || try->failed, "wrote", try->wrote));
     }
     return json_pack(
         "{s:i, s:s, s:s, s:o, s:i, s:o, s:o, s:b, s:s?, s:o, s:i, s:o}", "place", (int)place + 1,
@@ -346,19 +350,30 @@ static json_t *describe_call(const struct call *call, uint32_t place)
         "detail", text_json_new(call->detail), "try_count", (int)call->try_count, "tries", tries);
 }
 
-/* The calls of `shown` at the places around the faults of `trace`. */
+/* The calls of `shown` at the places around the faults of `trace`, and around the calls that have
+ * missed a late write. */
 static json_t *describe_calls(const struct trace *shown, const struct trace *trace,
                               const struct call *only)
 {
     json_t *calls = json_array();
     uint32_t next = 0;
-    told_each(call, trace, only) {
+    uint32_t *missed = xcalloc(trace->call_count + 1, sizeof(*missed)); /* place -> place */
+    told_each(call, trace, only)
+        missed[call->replication.missed_by] = missed[call->replication.rival] = call_at + 1;
+    calls_each(call, trace) {
         uint32_t at = call_at;
+        if (!is_told(call, only) && missed[at + 1] == 0)
+            continue;
         if (at > CALLS_BEFORE && next < at - CALLS_BEFORE)
             next = at - CALLS_BEFORE;
-        for (; next <= at + CALLS_AFTER && next < shown->call_count; next++)
-            json_array_append_new(calls, describe_call(&shown->calls[next], next));
+        for (; next <= at + CALLS_AFTER && next < shown->call_count; next++) {
+            json_t *described = describe_call(&shown->calls[next], next);
+            if (shown == trace && missed[next + 1] > 0)
+                json_object_set_new(described, "missed", json_integer(missed[next + 1]));
+            json_array_append_new(calls, described);
+        }
     }
+    free(missed);
     return calls;
 }
 
@@ -417,6 +432,23 @@ json_t *finding_new(const struct story *story, const struct trace *trace, const 
                      finding_message(result->message), "tests", "also_said", "remedy",
                      buf_text(&remedy), "alike", 0, "calls", describe_calls(trace, trace, only),
                      "plain", describe_calls(plain, trace, only));
+}
+
+json_t *finding_new_conflict(const struct trace *trace, const struct trace *plain,
+                             const struct call *call)
+{
+    struct buf id cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
+    story_write_id(REQUEST_LAG, call->shape, &id);
+    name_call(call, true, &text);
+    buf_append_text(&text, " had not replicated yet.");
+    const char *remedy = tell_conflict(trace, call, &text);
+    return json_pack("{s:s, s:s, s:s, s:o, s:o, s:s, s:s, s:[], s:[], s:s, s:i, s:o, s:o}", "id",
+                     buf_text(&id), "kind", request_fault_info(REQUEST_LAG)->name, "story",
+                     buf_text(&id), "group", json_sprintf("%016" PRIx64, call->numbered_shape),
+                     "text", text_json_new(buf_text(&text)), "end",
+                     planner_end_name(PLANNER_PASSED), "said", "", "tests", "also_said", "remedy",
+                     remedy, "alike", 0, "calls", describe_calls(trace, trace, call), "plain",
+                     trace->struck_count > 0 ? describe_calls(plain, trace, call) : json_array());
 }
 
 void finding_set_tests(json_t *finding, json_t *failures)

@@ -76,7 +76,8 @@ static bool holds_failing_story(const struct planner *planner, const struct stor
 /* A trial may have run the story already. */
 static bool take_single(struct planner *planner)
 {
-    while (planner_has_runs(planner) && agenda_take(&planner->agenda, &planner->entry)) {
+    while (planner_has_runs(planner) &&
+           agenda_take(&planner->agenda, planner->at_added, &planner->entry)) {
         planner->story = planner->entry.story;
         bool has_failed = json_is_true(trial_outcome(planner, &planner->story));
         if (!has_failed && holds_failing_story(planner, &planner->story)) {
@@ -84,8 +85,12 @@ static bool take_single(struct planner *planner)
             continue;
         }
         planner->spent++;
-        planner->is_planned = !has_failed;
-        if (!has_failed)
+        /* A story that has met a target runs again only to give longer stories. */
+        bool has_run = planner->story.steps[0].kind == REQUEST_OVERTAKEN &&
+                       planner->options.depth == 1 &&
+                       trial_outcome(planner, &planner->story) != NULL;
+        planner->is_planned = !has_failed && !has_run;
+        if (planner->is_planned)
             return true;
         planner->tried++;
     }
@@ -98,14 +103,21 @@ static bool take_story(struct planner *planner)
         return false;
     if (planner->out_of_time)
         return planner_take_unplaced(planner);
-    return planner_take_wide(planner) || planner_take_unmet(planner) || take_single(planner);
+    while (!planner_take_wide(planner) && !planner_take_unmet(planner) &&
+           !planner_take_overtaken(planner) && !take_single(planner)) {
+        if (!planner->options.all || planner->at_added)
+            return false;
+        planner->at_added = true;
+        planner->unmet_at = 0;
+    }
+    return true;
 }
 
 const struct story *planner_next(struct planner *planner, bool out_of_time)
 {
     json_decref(steal(&planner->only));
     planner->wide = NULL;
-    planner->is_planned = false;
+    planner->is_planned = planner->overtaking.running = false;
     planner->out_of_time = out_of_time;
     planner->story = planner->phase == ONLY_REPLAY ? planner->options.replay : (struct story){0};
     if (planner->phase == SEARCHING && !take_story(planner))
@@ -145,7 +157,7 @@ static void plan(struct planner *planner, const struct trace *second)
     coverage_init(&planner->coverage, plain, planner->options.kinds);
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
         const struct story all = story_wide(kind, (struct shapes){0}, true);
-        if (agenda_is_of_shard(&planner->options, &all))
+        if (request_fault_is_wide(kind) && agenda_is_of_shard(&planner->options, &all))
             planner_plan_wide(planner, kind);
     }
     agenda_add(&planner->agenda, &(struct agenda_entry){0}, plain->shared, plain->shared_count);
@@ -157,6 +169,8 @@ static void plan(struct planner *planner, const struct trace *second)
             json_sprintf("The two runs without a fault differ: they made %u and %u calls. Only the "
                          "%u that both have get a story of their own.",
                          plain->first.call_count, second->call_count, plain->shared_count));
+    if (planner->coverage.fitting_kinds == 0)
+        finding_note_needs(second, planner->options.kinds, planner->notes);
     finding_note_limits(second, planner->options.kinds, planner->notes);
 }
 
@@ -168,6 +182,8 @@ static void record_first_runs(struct planner *planner, const struct trace *trace
     if (++planner->phase != SEARCHING)
         return;
     plan(planner, trace);
+    planner_add_conflicts(planner, &planner->plain.first);
+    planner_add_conflicts(planner, &planner->plain.trace);
     if (planner->points == 0 && planner->coverage.target_count == 0)
         give_up(planner, json_string("The two runs without a fault share no call."), result);
 }
@@ -248,6 +264,7 @@ static void add_hazards(struct planner *planner, const struct run *run)
     calls_each(call, &run->trace)
         if (finding_is_hazard(call, &run->trace, &planner->plain.trace))
             add_hazard(planner, run, call);
+    planner_add_conflicts(planner, &run->trace);
 }
 
 /* A client that outlives the runs may have spent its quota of retries in earlier ones. */
@@ -352,7 +369,7 @@ static void record_replay(struct planner *planner, const struct run *run)
 static void add_failure(struct planner *planner, struct run *run, const char *name,
                         const char *message, bool timed_out)
 {
-    bool slow = timed_out && planner->story.wide;
+    bool slow = timed_out && story_hits_many(&planner->story);
     if (json_object_get(planner->failing, name) != NULL)
         return;
     run->slow |= slow;
@@ -400,10 +417,15 @@ static void meet_targets(struct planner *planner, const struct trace *raw, const
         is_unretried(planner, run))
         return;
     calls_each(call, raw)
-        for (uint32_t i = 0; i < story->count; i++)
-            if (call_is_meant(call, story, i))
-                coverage_meet(&planner->coverage, story->steps[i].kind,
-                              run->trace.calls[call_at].shape);
+        for (uint32_t i = 0; i < story->count; i++) {
+            uint64_t shape = run->trace.calls[call_at].shape;
+            if (!call_is_meant(call, story, i))
+                continue;
+            if (story->steps[i].kind == REQUEST_OVERTAKEN)
+                planner_meet_overtaken(planner, shape);
+            else
+                coverage_meet(&planner->coverage, story->steps[i].kind, shape);
+        }
 }
 
 void planner_record(struct planner *planner, const struct trace *trace,

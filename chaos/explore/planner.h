@@ -13,12 +13,15 @@
 enum { PLANNER_RUNS_DEFAULT = 1000, PLANNER_MESSAGE_MAX = 2000 };
 enum { PLANNER_TESTS_MAX = 1000, PLANNER_TEST_NAME_MAX = 400 }; /* failed tests of a run; bytes */
 enum { PLANNER_GROUPS_MAX = 50 }; /* files, classes or packages in one rerun */
+enum { PLANNER_LAG_MS_DEFAULT = 1500, PLANNER_LAG_MS_MAX = 5000 };
 
 struct planner_options {
     unsigned kinds;              /* one bit for each enum request_fault */
     uint32_t depth;              /* 1 to STORY_STEPS_MAX */
     uint32_t runs;               /* the budget, for the first two runs and the planned stories */
     uint32_t shard, shard_count; /* this search takes shard 0 to shard_count - 1 */
+    uint32_t lag_ms;             /* by which the group `replication` delays a write */
+    bool all;                    /* the group `all` was chosen */
     bool restarts;               /* each run is a new process, and so has new clients */
     bool strict;                 /* a hazard fails the search */
     struct accept accept;        /* the planner takes a copy */

@@ -56,7 +56,14 @@ struct planner {
     uint64_t spent;
     bool out_of_time;
 
+    bool at_added; /* the group `all` has come to REQUEST_KINDS_ADDED */
+
     struct coverage coverage;
+    struct overtaking {
+        uint32_t taken; /* of the stories for its targets: two for each shape of the coverage */
+        bool running;   /* the present story is the newest of them */
+        bool first_came;
+    } overtaking;
     unsigned wide_kinds; /* whose first wide story has run */
     /* Kinds whose newest round may hide more: a test stops at its first failure, so only the next
      * run without the known shapes shows the rest of that test. */
@@ -103,6 +110,12 @@ static inline bool planner_has_runs(const struct planner *planner)
     return planner->spent < planner->options.runs;
 }
 
+/* Whether it is this kind's turn. */
+static inline bool planner_is_at(const struct planner *planner, enum request_fault kind)
+{
+    return !planner->options.all || (REQUEST_KINDS_ADDED >> kind & 1) == planner->at_added;
+}
+
 /* Of a round whose tests fail under no shape alone. */
 void planner_note_together(struct planner *planner, const struct suspect *round);
 
@@ -116,6 +129,15 @@ bool planner_take_unmet(struct planner *planner);
 /* Begins the trial of a failure whose shape was not found in time. False: none is left. */
 bool planner_take_unplaced(struct planner *planner);
 void planner_record_wide(struct planner *planner, const struct run *run);
+
+/* ---- planner_replication.c ---- */
+
+/* Lists the conflicting writes of a settled trace as hazards. */
+void planner_add_conflicts(struct planner *planner, const struct trace *trace);
+/* Sets the next story for a target of `overtaken`. False: none is left. */
+bool planner_take_overtaken(struct planner *planner);
+/* Records that the present story has reached a call of this shape with `overtaken`. */
+void planner_meet_overtaken(struct planner *planner, uint64_t shape);
 
 /* ---- groups.c ---- */
 

@@ -66,7 +66,9 @@ static uint64_t count_runs_left(const struct planner *planner)
     uint64_t count = count_waiting(planner) < budget ? count_waiting(planner) : budget;
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++)
         count += planner->wides[kind].step > WIDE_FIRST || planner->aimed[kind].count > 0;
-    return count + (planner->unmet_at < planner->plain.shared_count &&
+    bool overtakes = planner->options.kinds >> REQUEST_OVERTAKEN & 1 &&
+                     planner->overtaking.taken < 2 * planner->coverage.index.count;
+    return count + ((planner->unmet_at < planner->plain.shared_count || overtakes) &&
                     planner->coverage.met_count < planner->coverage.target_count);
 }
 
@@ -186,6 +188,8 @@ json_t *planner_report(const struct planner *planner)
         list_notes(planner), "unfitted", "ended_by", ended_by(planner), "failing",
         list_failing(planner), "accept_unmatched",
         accept_unmatched(&options->accept, options->test));
+    if (options->kinds & REQUEST_KINDS_REPLICATION)
+        json_object_set_new(report, "lag_ms", json_integer(options->lag_ms));
     add_counts(planner, report);
     lists_write(&planner->lists, report);
     add_coverage(planner, report);

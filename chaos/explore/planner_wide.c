@@ -45,8 +45,12 @@ void planner_plan_wide(struct planner *planner, enum request_fault kind)
  * that are known come next, before a further run of the whole suite looks for more. */
 static int urgency_of(const struct planner *planner, const struct wide *wide)
 {
+    /* The other kinds may have spent the budget before the added ones get their turn. */
     if (wide->step == WIDE_FIRST)
-        return planner_has_runs(planner) ? 3 : 0;
+        return planner_is_at(planner, wide->kind) &&
+                       (planner_has_runs(planner) || planner->at_added)
+                   ? 3
+                   : 0;
     return wide_is_in_round(wide) ? 2 : wide->step == WIDE_REST;
 }
 
@@ -108,6 +112,7 @@ bool planner_take_unmet(struct planner *planner)
         for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
             struct shapes *aimed = &planner->aimed[kind];
             if (((call->fits & planner->wide_kinds) >> kind & 1) == 0 ||
+                !planner_is_at(planner, kind) ||
                 !coverage_lacks(&planner->coverage, kind, call->shape) ||
                 shapes_has(aimed, call->shape))
                 continue;

@@ -79,6 +79,11 @@ const char *explore_coverage_doubt(const json_t *report)
     if (json_get_whole(coverage, "met") + json_get_whole(coverage, "excused") <
         json_get_whole(coverage, "targets"))
         return "Not every target has met its fault, so the search cannot pass.";
+    /* With one of the other kinds, such a search has always passed. */
+    unsigned kinds = kinds_of(report, "faults");
+    if (coverage != NULL && kinds != 0 && (kinds & REQUEST_KINDS_ADDED) == kinds &&
+        kinds_of(coverage, "fitting_kinds") == 0)
+        return "The chosen faults apply to no call, so the search has no verdict.";
     if (kinds_of(coverage, "unfinished_kinds") != 0)
         return "The search ended before it had looked past its failures, so it cannot pass.";
     return NULL;

@@ -181,7 +181,8 @@ static bool is_report(const json_t *report)
 /* The first member in which two shards of one search must agree, and do not. NULL: none. */
 static const char *find_difference(const json_t *a, const json_t *b)
 {
-    static const char *const members[] = {"faults", "depth", "replay", "program", "options"};
+    static const char *const members[] = {"faults", "depth",   "lag_ms",
+                                          "replay", "program", "options"};
     for (size_t i = 0; i < array_len(members); i++) {
         const json_t *one = json_object_get(a, members[i]), *other = json_object_get(b, members[i]);
         if (one != other && !json_equal(one, other))

@@ -99,10 +99,12 @@ static uint64_t tries_left_out(const json_t *call)
     return count > tries_shown(call) ? count - tries_shown(call) : 0;
 }
 
-/* A line for the call's name, and perhaps one for its fault and one for further tries. */
+/* A line for the call's name, and perhaps one each for its fault, further tries and a late write.
+ */
 static uint32_t call_height(const json_t *call)
 {
-    uint32_t lines = 1u + (json_get_text(call, "fault") != NULL) + (tries_left_out(call) > 0);
+    uint32_t lines = 1u + (json_get_text(call, "fault") != NULL) + (tries_left_out(call) > 0) +
+                     (json_get_whole(call, "missed") > 0);
     return lines * LINE_HEIGHT + tries_shown(call) * TRY_HEIGHT + CALL_GAP;
 }
 
@@ -132,6 +134,18 @@ static void put_call(struct page *page, const json_t *call, double x, uint32_t y
                   text_phrase("further tries: %s", text_count(tries_left_out(call)).text).text);
 }
 
+/* Draws a late write on its way from one Region, to below the call in another that missed it. */
+static void put_late_write(struct page *page, double from, uint32_t from_y, double to,
+                           uint32_t to_y)
+{
+    page_put(page,
+             "<g class=\"mishap\"><line class=\"back\" x1=\"%.1f%%\" x2=\"%.1f%%\" y1=\"%u\" "
+             "y2=\"%u\"/></g>",
+             from, from, from_y, to_y);
+    put_arrow(page, "mishap", from, to, to_y, to < from ? TIP_LEFT : TIP_RIGHT);
+    put_label(page, "bad", "middle", (from + to) / 2, to_y - 4, "replicates too late");
+}
+
 static void put_lifeline(struct page *page, const char *name, double x)
 {
     page_put(page, "<line class=\"phase\" x1=\"%.1f%%\" x2=\"%.1f%%\" y1=\"%d\" y2=\"100%%\"/>", x,
@@ -142,7 +156,7 @@ static void put_lifeline(struct page *page, const char *name, double x)
 static void put_diagram(struct page *page, struct lanes *lanes, const json_t *calls,
                         const char *title)
 {
-    uint32_t shown = 0, height = HEAD_HEIGHT;
+    uint32_t shown = 0, height = HEAD_HEIGHT, ends[CALLS_SHOWN_MAX];
     for (json_t *call; (call = json_array_get(calls, shown)) != NULL && shown < CALLS_SHOWN_MAX &&
                        lane_of(lanes, call) < LANES_MAX;
          shown++)
@@ -159,6 +173,13 @@ static void put_diagram(struct page *page, struct lanes *lanes, const json_t *ca
         const json_t *call = json_array_get(calls, i);
         put_call(page, call, lane_x(lanes, lane_of(lanes, call)), y);
         y += call_height(call);
+        ends[i] = y - CALL_GAP;
+        for (uint32_t j = 0; j < i && json_get_whole(call, "missed") > 0; j++) {
+            const json_t *write = json_array_get(calls, j);
+            if (json_get_whole(write, "place") == json_get_whole(call, "missed"))
+                put_late_write(page, lane_x(lanes, lane_of(lanes, write)), ends[j] - CALL_GAP,
+                               lane_x(lanes, lane_of(lanes, call)), ends[i]);
+        }
     }
     page_put(page, "</svg>");
     page_cut(page, "calls", shown, json_array_size(calls));
@@ -222,14 +243,18 @@ static void put_finding(struct page *page, const json_t *finding, enum explore_l
                  json_get_text(finding, "remedy"));
     put_paragraph(page, "doubt", explore_report_why_unconfirmed(finding, list));
     put_paragraph(page, "muted", explore_report_alike(finding, list).text);
-    json_each(call, calls)
+    bool has_fault = false;
+    json_each(call, calls) {
         lane_of(&lanes, call);
+        has_fault |= json_get_text(call, "fault") != NULL;
+    }
+    has_fault = *story != 0 && (has_fault || json_array_size(plain) > 0);
     json_each(call, plain)
         lane_of(&lanes, call);
     page_put(page, "<div class=\"sides\">\n");
-    if (*story != 0)
+    if (has_fault)
         put_diagram(page, &lanes, calls, "With the fault");
-    put_diagram(page, &lanes, *story != 0 ? plain : calls, "Without a fault");
+    put_diagram(page, &lanes, has_fault ? plain : calls, "Without a fault");
     page_put(page, "</div>\n");
     explore_report_words(json_object_get(finding, "again"), &again);
     if (again.len > 0)

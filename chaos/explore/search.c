@@ -15,10 +15,11 @@ static bool is_words(const json_t *array)
     return json_is_array(array);
 }
 
-static bool read_kinds(const json_t *faults, bool restarts, struct buf *error, unsigned *ret)
+static bool read_kinds(const json_t *faults, bool restarts, struct buf *error,
+                       struct planner_options *ret)
 {
     if (faults == NULL)
-        return request_fault_add(bytes_literal("requests"), error, ret);
+        return request_fault_add(bytes_literal("requests"), error, &ret->kinds);
     if (!is_words(faults) || json_array_size(faults) == 0)
         return text_fail(error, "faults: expected a list of kinds and groups");
     json_each(word, faults) {
@@ -26,7 +27,8 @@ static bool read_kinds(const json_t *faults, bool restarts, struct buf *error, u
         unsigned kinds = 0;
         if (!request_fault_add(name, error, &kinds))
             return false;
-        *ret |= restarts || !bytes_is(name, "all") ? kinds : kinds & ~(1u << REQUEST_CRASH);
+        ret->all |= bytes_is(name, "all");
+        ret->kinds |= restarts || !bytes_is(name, "all") ? kinds : kinds & ~(1u << REQUEST_CRASH);
     }
     return true;
 }
@@ -66,26 +68,27 @@ bool search_read(json_t *body, struct buf *error, struct search *ret)
     struct planner_options *options = &ret->options;
     json_t *faults = NULL, *again = NULL;
     json_int_t depth = 1, runs = PLANNER_RUNS_DEFAULT, time_ms = SEARCH_TIME_MS_DEFAULT;
-    json_int_t shard = 0, shard_count = 1;
+    json_int_t shard = 0, shard_count = 1, lag_ms = PLANNER_LAG_MS_DEFAULT;
     const char *replay = NULL, *accept = "", *test = NULL;
     int restarts = 0, strict = 0;
     json_error_t mistake;
     *ret = (struct search){0};
     if (body != NULL &&
         json_unpack_ex(body, &mistake, JSON_STRICT,
-                       "{s?o, s?I, s?I, s?I, s?{s:I, s:I}, s?s, s?b, s?o, s?s, s?s, s?b}", "faults",
-                       &faults, "depth", &depth, "runs", &runs, "time_ms", &time_ms, "shard",
-                       "index", &shard, "count", &shard_count, "replay", &replay, "restarts",
-                       &restarts, "again", &again, "accept", &accept, "test", &test, "strict",
-                       &strict) != 0)
+                       "{s?o, s?I, s?I, s?I, s?{s:I, s:I}, s?s, s?b, s?o, s?s, s?s, s?b, s?I}",
+                       "faults", &faults, "depth", &depth, "runs", &runs, "time_ms", &time_ms,
+                       "shard", "index", &shard, "count", &shard_count, "replay", &replay,
+                       "restarts", &restarts, "again", &again, "accept", &accept, "test", &test,
+                       "strict", &strict, "lag_ms", &lag_ms) != 0)
         return text_fail(error,
                          "expected an object with some of faults, depth, runs, time_ms, shard, "
-                         "replay, restarts, again, accept, test and strict: %s",
+                         "replay, restarts, again, accept, test, strict and lag_ms: %s",
                          mistake.text);
-    if (!read_kinds(faults, restarts, error, &options->kinds) ||
+    if (!read_kinds(faults, restarts, error, options) ||
         !is_within("depth", depth, 1, STORY_STEPS_MAX, error) ||
         !is_within("runs", runs, 1, SEARCH_RUNS_MAX, error) ||
         !is_within("time_ms", time_ms, 1, SEARCH_TIME_MS_MAX, error) ||
+        !is_within("lag_ms", lag_ms, 1, PLANNER_LAG_MS_MAX, error) ||
         !is_within("shard.count", shard_count, 1, SEARCH_SHARDS_MAX, error) ||
         !is_within("shard.index", shard, 0, shard_count - 1, error) ||
         !read_accepted(accept, test, error, ret) ||
@@ -94,14 +97,13 @@ bool search_read(json_t *body, struct buf *error, struct search *ret)
     if (again != NULL &&
         (!is_words(json_object_get(again, "before")) || !is_words(json_object_get(again, "after"))))
         return text_fail(error, "again: expected {\"before\": WORDS, \"after\": WORDS}");
-    options->kinds = replay == NULL ? options->kinds : 0;
-    for (uint32_t i = 0; i < options->replay.count; i++)
-        options->kinds |= 1u << options->replay.steps[i].kind;
+    options->kinds = replay == NULL ? options->kinds : story_kinds(&options->replay);
     if (!restarts && options->kinds >> REQUEST_CRASH & 1)
         return text_fail(error, "the fault crash kills the program, so it needs the command "
                                 "`tidemark explore`");
     options->restarts = restarts;
     options->strict = strict;
+    options->lag_ms = (uint32_t)lag_ms;
     options->depth = (uint32_t)depth;
     options->runs = (uint32_t)runs;
     options->shard = (uint32_t)shard;

@@ -16,6 +16,19 @@ struct story story_wide(enum request_fault kind, struct shapes shapes, bool all_
                           .shapes = shapes};
 }
 
+bool story_hits_many(const struct story *story)
+{
+    return story->wide && story->steps[0].point.number == 0;
+}
+
+unsigned story_kinds(const struct story *story)
+{
+    unsigned kinds = 0;
+    for (uint32_t i = 0; i < story->count; i++)
+        kinds |= 1u << story->steps[i].kind;
+    return kinds;
+}
+
 bool point_equal(const struct point *a, const struct point *b)
 {
     return a->number == b->number && a->operation == b->operation && a->region == b->region &&
@@ -27,6 +40,8 @@ static char variant_letter(enum request_fault kind)
 {
     if (kind == REQUEST_TORN_TRANSACTION)
         return 'p';
+    if (kind == REQUEST_OVERTAKEN)
+        return 'i';
     return kind == REQUEST_REGION_OUTAGE || kind == REQUEST_REGION_LOSS ? 'w' : 0;
 }
 
@@ -64,6 +79,8 @@ static void write_wide(const struct story *story, struct buf *to)
         buf_append_text(to, i > 0 ? "," : "");
         shape_write(story->shapes.at[i], to);
     }
+    if (!story_hits_many(story))
+        buf_printf(to, ":%u", story->steps[0].point.number);
 }
 
 void story_write_id(enum request_fault kind, uint64_t shape, struct buf *to)
@@ -74,13 +91,14 @@ void story_write_id(enum request_fault kind, uint64_t shape, struct buf *to)
 
 void story_write(const struct story *story, struct buf *to)
 {
-    if (story->wide)
-        write_wide(story, to);
-    for (uint32_t i = 0; i < story->count && !story->wide; i++) {
+    for (uint32_t i = 0; i < story->count; i++) {
         const struct story_step *step = &story->steps[i];
-        buf_printf(to, "%s%s@%s:%s:%s:%u", i > 0 ? "+" : "", request_fault_info(step->kind)->name,
-                   region_id_name(step->point.region), op_name(step->point.operation),
-                   step->point.table, step->point.number);
+        if (story->wide)
+            write_wide(story, to);
+        else
+            buf_printf(to, "%s%s@%s:%s:%s:%u", i > 0 ? "+" : "",
+                       request_fault_info(step->kind)->name, region_id_name(step->point.region),
+                       op_name(step->point.operation), step->point.table, step->point.number);
         if (step->variant > 0)
             buf_printf(to, ":%c%u", variant_letter(step->kind), step->variant);
     }
@@ -109,7 +127,7 @@ static bool parse_number(struct bytes text, uint32_t max, uint32_t *ret)
 
 static bool is_on_items(enum op_kind kind)
 {
-    return kind < OP_KIND_COUNT && op_shape(kind) <= OP_SHAPE_STATEMENT;
+    return kind == OP_GET_RECORDS || (kind < OP_KIND_COUNT && op_shape(kind) <= OP_SHAPE_STATEMENT);
 }
 
 static bool parse_point(struct bytes *text, struct arena *arena, struct buf *error,
@@ -139,6 +157,25 @@ static bool parse_point(struct bytes *text, struct arena *arena, struct buf *err
                      "expected a table's name, or #1 for the first that the program creates");
 }
 
+static bool parse_variant(struct bytes text, struct buf *error, struct story_step *ret)
+{
+    const char letter[] = {variant_letter(ret->kind), 0};
+    bool torn = ret->kind == REQUEST_TORN_TRANSACTION;
+    if (text.len == 0 && !torn)
+        return true;
+    if (letter[0] == 0)
+        return text_fail(error, "expected " FORM);
+    if (ret->kind == REQUEST_OVERTAKEN)
+        return (text_take_prefix(&text, letter) &&
+                parse_number(text, STORY_ITEMS_MAX, &ret->variant)) ||
+               text_fail(error, "expected :i1 to :i%d at the end, for the late item",
+                         STORY_ITEMS_MAX);
+    return (text_take_prefix(&text, letter) &&
+            parse_number(text, torn ? STORY_PARTS_MAX : UINT32_MAX, &ret->variant)) ||
+           text_fail(error, torn ? "expected :p1 to :p8 at the end, for the part that replicates"
+                                 : "expected :wN at the end, for the first unreplicated write");
+}
+
 static bool parse_step(struct bytes text, struct arena *arena, struct buf *error,
                        struct story_step *ret)
 {
@@ -148,16 +185,7 @@ static bool parse_step(struct bytes text, struct arena *arena, struct buf *error
     if (!request_fault_parse(kind, error, &ret->kind) ||
         !parse_point(&text, arena, error, &ret->point))
         return false;
-    const char letter[] = {variant_letter(ret->kind), 0};
-    bool torn = ret->kind == REQUEST_TORN_TRANSACTION;
-    if (text.len == 0 && !torn)
-        return true;
-    if (letter[0] == 0)
-        return text_fail(error, "expected " FORM);
-    return (text_take_prefix(&text, letter) &&
-            parse_number(text, torn ? STORY_PARTS_MAX : UINT32_MAX, &ret->variant)) ||
-           text_fail(error, torn ? "expected :p1 to :p8 at the end, for the part that replicates"
-                                 : "expected :wN at the end, for the first unreplicated write");
+    return parse_variant(text, error, ret);
 }
 
 bool story_is_id(struct bytes text)
@@ -197,11 +225,26 @@ static bool parse_wide(struct bytes kind_name, struct bytes text, struct arena *
     return true;
 }
 
+/* Reads `overtaken` at one call of a shape. `text` is what follows the shape. */
+static bool parse_numbered(uint64_t shape, struct bytes text, struct arena *arena,
+                           struct buf *error, struct story *ret)
+{
+    *ret = story_wide(REQUEST_OVERTAKEN, (struct shapes){arena_new(arena, uint64_t), 1}, false);
+    ret->shapes.at[0] = shape;
+    if (!parse_number(take_until(&text, ':'), UINT32_MAX, &ret->steps[0].point.number))
+        return text_fail(
+            error, "overtaken delays one call: expected its number after the shape, such as :1");
+    return parse_variant(text, error, &ret->steps[0]);
+}
+
 bool story_parse(struct bytes text, struct arena *arena, struct buf *error, struct story *ret)
 {
     struct bytes where = text, kind = take_until(&where, '@'), rest = where;
     uint64_t shape;
     *ret = (struct story){0};
+    if (bytes_is(kind, "overtaken") && shape_parse(take_until(&rest, ':'), &shape))
+        return parse_numbered(shape, rest, arena, error, ret);
+    rest = where;
     if (bytes_starts_with(where, bytes_literal("all")) ||
         shape_parse(take_until(&rest, ','), &shape))
         return parse_wide(kind, where, arena, error, ret);

@@ -5,13 +5,15 @@
 /* Names the faults of one run, so that the run can be repeated.
  *
  *   story   step ['+' step]... | wide
- *   step    KIND '@' REGION ':' OPERATION ':' TABLE ':' NUMBER [':w' WRITE | ':p' PART]
+ *   step    KIND '@' REGION ':' OPERATION ':' TABLE ':' NUMBER [':w' WRITE | ':p' PART | ':i' ITEM]
  *   wide    KIND '@' ('all' | ['all-but:'] SHAPE [',' SHAPE]...)
+ *           | 'overtaken@' SHAPE ':' NUMBER [':i' ITEM]
  *
  * Keys are no part of a name, because programs draw them. Programs draw the names of tables too,
  * so a table that the program has created is also `#1`, `#2`, ... in the order of creation.
  *
- * A wide story strikes each call of its shapes. So it does not depend on the order of the calls. */
+ * A wide story strikes each call of its shapes. So it does not depend on the order of the calls.
+ * With a number, it strikes only that call of its shape. */
 
 #include "chaos/base/text/table_name.h"
 #include "chaos/explore/shapes.h"
@@ -20,6 +22,7 @@
 
 enum {
     STORY_STEPS_MAX = 4,
+    STORY_ITEMS_MAX = 100, /* that one call writes */
     STORY_UNREPLICATED_MAX = REQUEST_UNREPLICATED_MAX,
     STORY_PARTS_MAX = OP_TORN_PARTS_MAX
 };
@@ -36,7 +39,8 @@ struct story_step {
     enum request_fault kind;
     struct point point;
     /* region-outage, region-loss: the first write that does not replicate (call.write_number), or
-     * 0 for none. torn-transaction: the part that replicates, from 1. Other kinds: 0. */
+     * 0 for none. torn-transaction: the part that replicates, from 1. overtaken: the late one of
+     * several items, from 1. Otherwise 0. */
     uint32_t variant;
 };
 
@@ -51,6 +55,10 @@ struct story {
 };
 
 struct story story_wide(enum request_fault kind, struct shapes shapes, bool all_but);
+/* Whether it injects its fault into every call of its shapes. */
+bool story_hits_many(const struct story *story);
+/* Returns one bit for the kind of each step. */
+unsigned story_kinds(const struct story *story);
 bool point_equal(const struct point *a, const struct point *b);
 /* `kept` has one bit for each step. */
 struct story story_part(const struct story *story, unsigned kept);

@@ -7,12 +7,26 @@ bool call_is_meant(const struct call *call, const struct story *story, uint32_t 
         bool listed = shapes_has(&story->shapes, call->named_shape) ||
                       (shapes_has(&story->shapes, call->keyed_shape) &&
                        !shapes_has(&story->steady, call->named_shape));
-        return listed != story->all_but;
+        uint32_t number =
+            shapes_has(&story->shapes, call->named_shape) ? call->named_number : call->keyed_number;
+        return listed != story->all_but &&
+               (story_hits_many(story) || number == story->steps[0].point.number);
     }
     struct point by_name = call->point;
     by_name.table = call->table;
     return point_equal(&story->steps[step].point, &call->point) ||
            point_equal(&story->steps[step].point, &by_name);
+}
+
+bool call_is_noticed(const struct call *call, uint32_t item)
+{
+    return item < STORY_ITEMS_MAX && call->replication.noticed[item / 8] >> item % 8 & 1;
+}
+
+struct story_step call_overtaken(const struct call *call, uint32_t item)
+{
+    return (struct story_step){REQUEST_OVERTAKEN, call->point,
+                               call->replication.item_count > 1 ? item + 1 : 0};
 }
 
 uint32_t trace_failed_retries(const struct trace *trace)
@@ -26,4 +40,12 @@ uint32_t trace_failed_retries(const struct trace *trace)
             count += call->try_count - 1 - succeeded;
     }
     return count;
+}
+
+bool trace_has_several_regions(const struct trace *trace)
+{
+    calls_each(call, trace)
+        if (call->point.region != trace->calls[0].point.region)
+            return true;
+    return false;
 }

@@ -16,6 +16,24 @@ struct call_try {
     bool served;                    /* a Region has answered the door */
     bool told;                      /* the door has passed that answer on */
     bool wrote;                     /* it has changed an item */
+    bool failed;                    /* the door has answered with status 500 instead */
+};
+
+/* How a write to an eventual global table relates to the calls in other Regions. A place is a
+ * call's index in the trace plus 1, or 0 for none. */
+struct call_replication {
+    uint32_t item_count;                        /* that it has changed in such tables */
+    uint8_t noticed[(STORY_ITEMS_MAX + 7) / 8]; /* a bit for each that a later call could miss */
+    uint32_t missed_by; /* the place of the first call that has missed it while it was late */
+    enum call_miss {    /* weakest evidence first */
+                     MISS_NONE,
+                     MISS_PAGE, /* that call has read a page of the table, which lacked the write */
+                     MISS_FOLLOWER, /* it has missed a later write to the same partition key */
+                     MISS_ITEM
+    } miss;
+    uint32_t rival;     /* the place of a write of the same item, where neither saw the other */
+    bool overwritten;   /* the rival has won */
+    bool granted_twice; /* both had a condition */
 };
 
 struct call {
@@ -24,11 +42,12 @@ struct call {
      * without their values. They are the same in every process. They differ in what stands for a
      * table that the program has created: its name, its keys and indexes, or its `#N`. */
     uint64_t named_shape, keyed_shape, numbered_shape;
-    uint64_t shape;            /* the planner's choice of the first two (plain.h) */
-    const char *table, *index; /* the real names; index may be empty */
-    const char *key;           /* of its first item, for people: {"id":"c7"}; may be empty */
-    uint32_t item_count;       /* that the request names; a page counts as one */
-    unsigned fits;             /* one bit for each enum request_fault that can strike it */
+    uint32_t named_number, keyed_number; /* among the calls of that shape, from 1 */
+    uint64_t shape;                      /* the planner's choice of the first two (plain.h) */
+    const char *table, *index;           /* the real names; index may be empty */
+    const char *key;     /* of its first item, for people: {"id":"c7"}; may be empty */
+    uint32_t item_count; /* that the request names; a page counts as one */
+    unsigned fits;       /* one bit for each enum request_fault that can strike it */
     /* The Region's writes on eventual global tables are numbered from 1 in each run. This many had
      * been carried out when the call began. */
     uint32_t write_number;
@@ -43,6 +62,7 @@ struct call {
     bool repeated;   /* two tries have written, and a repetition of this write changes the result */
     uint32_t unsent; /* keys that a fault has given back, and that no later call has named */
     bool unread;     /* a fault has cut its page short, and no later call has read on */
+    struct call_replication replication;
 
     /* The step of the story that has changed this call or its answer. A step whose point came, but
      * which could change nothing, has not struck. */
@@ -71,6 +91,11 @@ struct trace {
 
 /* Whether this step of the story names the call. */
 bool call_is_meant(const struct call *call, const struct story *story, uint32_t step);
+/* Whether a later call in another Region could miss this item of the call, counted from 0. */
+bool call_is_noticed(const struct call *call, uint32_t item);
+/* Returns the step `overtaken` for that item. */
+struct story_step call_overtaken(const struct call *call, uint32_t item);
+bool trace_has_several_regions(const struct trace *trace);
 /* Retries that have not succeeded. An SDK gets none of these back into its quota. */
 uint32_t trace_failed_retries(const struct trace *trace);
 

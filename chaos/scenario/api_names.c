@@ -108,9 +108,13 @@ void scenario_check_api(struct reader *reader, const struct node *node,
         return;
     const struct node *at = operations->kind == NODE_LIST ? operations->first : operations;
     for (uint32_t i = 0; i < fault->operations.count && at != NULL; i++, at = at->next) {
-        if (fault->verb == VERB_REQUEST)
+        if (fault->verb == VERB_REQUEST && fault->kind == REQUEST_EMPTY_PAGE) {
+            if (strcmp(fault->operations.at[i], "GetRecords") != 0)
+                reader_fail(reader, at, "empty-page applies only to GetRecords");
+        } else if (fault->verb == VERB_REQUEST) {
             check_item_operation(reader, at, fault->operations.at[i]);
-        else
+        } else {
             check_name(reader, at, "operation", fault->operations.at[i], scenario_operations);
+        }
     }
 }

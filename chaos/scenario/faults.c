@@ -234,6 +234,9 @@ static const char *fault_of_request(const struct scenario_fault *fault, bool liv
     bool loses_region = request_fault_info(fault->kind)->group == REQUEST_GROUP_REGIONS;
     if (fault->kind == REQUEST_CRASH)
         return "only a search can kill the program: `tidemark explore --faults crash -- PROGRAM`";
+    if (request_fault_lags(fault->kind))
+        return "this kind is only for `tidemark explore --faults replication`. Outside a search, "
+               "use the fault replication.lag";
     if (loses_region && !live)
         return "a scenario loses a Region by process.kill or disk.wipe. This kind is for "
                "`tidemark request` and `tidemark explore`";

@@ -31,14 +31,14 @@ bool request_fault_parse(struct bytes name, struct buf *error, enum request_faul
 
 bool request_fault_add(struct bytes name, struct buf *error, unsigned *set)
 {
-    static const char *const groups[] = {"requests", "regions", "all"};
+    static const char *const groups[] = {"requests", "regions", "replication", "all"};
     unsigned found = 0;
     enum request_fault kind;
     for (kind = 0; kind < REQUEST_FAULT_COUNT; kind++)
         if (bytes_is(name, groups[request_fault_info(kind)->group]) || bytes_is(name, "all"))
             found |= 1u << kind;
     if (found == 0 && !request_fault_parse(name, error, &kind))
-        return text_fail(error, ". The groups are requests, regions and all");
+        return text_fail(error, ". The groups are requests, regions, replication and all");
     *set |= found != 0 ? found : 1u << kind;
     return true;
 }

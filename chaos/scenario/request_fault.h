@@ -12,10 +12,14 @@ enum { REQUEST_NTH_MAX = 1000000000 };
 enum { REQUEST_UNREPLICATED_MAX = 3 }; /* writes of a Region that a fault loses */
 
 enum request_group {
-    REQUEST_GROUP_REQUESTS, /* a correct program survives them with an SDK's default settings */
-    REQUEST_GROUP_REGIONS,  /* for a program that fails over */
-    REQUEST_GROUP_OTHERS    /* only `all` has them */
+    REQUEST_GROUP_REQUESTS,    /* a correct program survives them with an SDK's default settings */
+    REQUEST_GROUP_REGIONS,     /* for a program that fails over */
+    REQUEST_GROUP_REPLICATION, /* for a program that uses an eventual table in several Regions */
+    REQUEST_GROUP_OTHERS       /* only `all` has them */
 };
+
+#define REQUEST_FITS_NOTICED                                                                       \
+    "writes to eventual global tables that a later call in another Region could notice"
 
 /* FAULT(enumerator, name, group, the calls that it fits, what happens) */
 #define REQUEST_FAULT_MAP(FAULT)                                                                   \
@@ -41,11 +45,28 @@ enum request_group {
     FAULT(LATE_WRITE, "late-write", OTHERS, "writes whose item is written again",                  \
           "The connection closes, and the write arrives after the next write of its item")         \
     FAULT(CRASH, "crash", OTHERS, "writes",                                                        \
-          "The program is killed after the write is carried out, and is started again")
+          "The program is killed after the write is carried out, and is started again")            \
+    FAULT(LAG, "lag", REPLICATION, REQUEST_FITS_NOTICED,                                           \
+          "The write reaches the other Regions only after --lag")                                  \
+    FAULT(OVERTAKEN, "overtaken", REPLICATION, REQUEST_FITS_NOTICED,                               \
+          "One item is late by --lag, while later writes to other partition keys arrive")          \
+    FAULT(FAILED_AFTER_WRITE, "failed-after-write", OTHERS, "writes that change an item",          \
+          "The write takes effect once, and every try of the call gets status 500")                \
+    FAULT(EMPTY_PAGE, "empty-page", OTHERS, "calls of GetRecords that would get a record",         \
+          "The page is empty, and its NextShardIterator leads to the records")
 
 #define FAULT(enumerator, ...) REQUEST_##enumerator,
 enum request_fault { REQUEST_FAULT_MAP(FAULT) REQUEST_FAULT_COUNT };
 #undef FAULT
+
+/* Sets of kinds, with one bit for each. */
+enum {
+    REQUEST_KINDS_REPLICATION = 1 << REQUEST_LAG | 1 << REQUEST_OVERTAKEN,
+    /* These joined `all` after its release. Their stories come last, so that a budget of runs
+     * still covers the same stories of the other kinds. */
+    REQUEST_KINDS_ADDED =
+        REQUEST_KINDS_REPLICATION | 1 << REQUEST_FAILED_AFTER_WRITE | 1 << REQUEST_EMPTY_PAGE
+};
 
 struct request_fault_info {
     const char *name;
@@ -58,7 +79,14 @@ struct request_fault_info {
 static inline bool request_fault_is_wide(enum request_fault kind)
 {
     return kind == REQUEST_LOST_ANSWER || kind == REQUEST_UNPROCESSED ||
-           kind == REQUEST_SHORT_PAGE || kind == REQUEST_STALE_READ;
+           kind == REQUEST_SHORT_PAGE || kind == REQUEST_STALE_READ || kind == REQUEST_LAG ||
+           kind == REQUEST_EMPTY_PAGE;
+}
+
+/* Whether the kind delays the replication of a write. Also takes REQUEST_FAULT_COUNT. */
+static inline bool request_fault_lags(enum request_fault kind)
+{
+    return REQUEST_KINDS_REPLICATION >> kind & 1;
 }
 
 const struct request_fault_info *request_fault_info(enum request_fault kind);

@@ -117,6 +117,11 @@ static void take_records(struct region *region, const struct read *read,
         request_fail(request, API_TRIMMED_DATA, RECORDS_TRIMMED); /* since it was asked for */
     } else if (!collect(request, in->rows)) {
         request_fail(request, API_INTERNAL, read_failure(STORE_CORRUPT));
+    } else if (ask->record_count > 0 && request->op->strike == OP_STRIKE_SHORT_PAGE) {
+        /* A stream's short page ends before its first record. */
+        ask->iterator.next = number;
+        ask->record_count = 0;
+        request->op->result.struck = true;
     } else if (ask->iterator.next > shard->last) {
         ask->ended = shard->closed;
     } else if (ask->record_count == 0) {

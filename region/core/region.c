@@ -18,6 +18,7 @@
 #include "region/control/s3_jobs.h"
 #include "region/core/core.h"
 #include "region/core/forward.h"
+#include "region/core/replication.h"
 #include "region/core/router.h"
 #include "region/core/transaction.h"
 #include "region/data/cut.h"
@@ -323,6 +324,17 @@ static void take_call_done(struct region *region, const struct region_input *in)
         call_answered(region, in);
 }
 
+/* Takes what comes from a peer outside the streams between the two. */
+static void take_beside_streams(struct region *region, const struct region_input *in)
+{
+    if (in->kind == REGION_CALL)
+        take_call(region, in);
+    else if (in->kind == REGION_CALL_DONE)
+        take_call_done(region, in);
+    else
+        replication_take_early(region, in);
+}
+
 static void dispatch(struct region *region, const struct region_input *in)
 {
     switch (in->kind) {
@@ -345,10 +357,9 @@ static void dispatch(struct region *region, const struct region_input *in)
         take_peer(region, in);
         return;
     case REGION_CALL:
-        take_call(region, in);
-        return;
     case REGION_CALL_DONE:
-        take_call_done(region, in);
+    case REGION_EARLY:
+        take_beside_streams(region, in);
         return;
     case REGION_TRANSFER:
         strong_transfer(region, in->peer, in->bytes);

@@ -45,6 +45,7 @@ struct apply {
     struct purge *purge;
     bool in_flight, broken;
     bool orphan; /* nobody is to be told */
+    bool early;  /* of apply_early */
 };
 
 static struct bytes row_key(const struct apply *apply, uint32_t index)
@@ -71,6 +72,7 @@ static void apply_free(struct region *region, struct apply *apply)
     struct table_state *table = apply->partition->table;
     if (apply->purge)
         purge_abandon(apply->purge);
+    region->early_count -= apply->early;
     lane_set_drop(region, &apply->lanes);
     free_memory(apply);
     table_release(region, table);
@@ -177,30 +179,23 @@ static void pin_rows(struct region *region, struct apply *apply)
     lane_set_ask(region, &apply->lanes);
 }
 
-void apply_begin(struct region *region, const struct replicator_effect *effect)
+static void enqueue(struct region *region, struct partition *partition,
+                    const struct replicator_effect *effect, bool early)
 {
-    struct partition *partition = replica_owner(effect->replica);
-    if (!apply_valid(region, partition, effect)) {
-        struct replicator_input in = {
-            .kind = REPLICATOR_APPLY_FAILED,
-            .replica = effect->replica,
-            .peer = effect->peer,
-            .apply_id = effect->apply_id,
-        };
-        replicate(region, &in);
-        return;
-    }
     struct apply *apply = xcalloc(1, sizeof(*apply));
     *apply = (struct apply){
         .kind = effect->kind,
         .partition = partition,
-        .peer = effect->peer,
+        .peer = early ? REGION_ID_NONE : effect->peer, /* its failure must end no stream */
         .origin = effect->origin,
         .apply_id = effect->apply_id,
         .seq = effect->seq,
         .epoch = effect->epoch,
         .ledger_voids = region->ledger_voids,
+        .orphan = early,
+        .early = early,
     };
+    region->early_count += early;
     if (effect->vv)
         apply->vv = *effect->vv;
     partition->table->users++;
@@ -217,6 +212,35 @@ void apply_begin(struct region *region, const struct replicator_effect *effect)
         pin_rows(region, apply);
     else
         apply_advance(region, partition);
+}
+
+void apply_begin(struct region *region, const struct replicator_effect *effect)
+{
+    struct partition *partition = replica_owner(effect->replica);
+    if (!apply_valid(region, partition, effect)) {
+        struct replicator_input in = {
+            .kind = REPLICATOR_APPLY_FAILED,
+            .replica = effect->replica,
+            .peer = effect->peer,
+            .apply_id = effect->apply_id,
+        };
+        replicate(region, &in);
+        return;
+    }
+    enqueue(region, partition, effect, false);
+}
+
+void apply_early(struct region *region, struct partition *partition, uint16_t origin,
+                 const struct replicator_row *row)
+{
+    const struct replicator_effect effect = {.kind = REPLICATOR_APPLY,
+                                             .peer = origin,
+                                             .origin = origin,
+                                             .seq = row->seq,
+                                             .rows = row,
+                                             .row_count = 1};
+    if (apply_valid(region, partition, &effect))
+        enqueue(region, partition, &effect, true);
 }
 
 /* ---- Resolving ---- */
@@ -344,7 +368,8 @@ static struct batch *begin_batch(struct region *region, struct apply *apply)
 
 static bool apply_rows(struct region *region, struct apply *apply)
 {
-    if (apply->kind == REPLICATOR_APPLY && !continues(apply)) {
+    bool of_log = apply->kind == REPLICATOR_APPLY && !apply->early;
+    if (of_log && !continues(apply)) {
         trace_emit(&region->config.trace, TRACE_WARN,
                    "gap in a peer's log refused table=%s partition=%u peer=%s",
                    apply->partition->table->d.table.name, apply->partition->index,
@@ -354,7 +379,7 @@ static bool apply_rows(struct region *region, struct apply *apply)
     struct batch *batch = begin_batch(region, apply);
     for (uint32_t i = 0; i < apply->count; i++)
         resolve_row(region, apply, batch, i);
-    if (apply->kind == REPLICATOR_APPLY && apply->origin != region->config.region)
+    if (of_log && apply->origin != region->config.region)
         vv_raise(&apply->partition->meta.vv, apply->origin, apply->seq);
     if (apply->kind == REPLICATOR_APPLY_SNAPSHOT)
         vv_raise(&apply->partition->meta.partial, apply->peer,
@@ -428,7 +453,7 @@ static bool take_turn(struct region *region, struct apply *apply)
         if (apply->lanes.missing > 0)
             return false;
         if (region->config.capacity_declared && apply->kind == REPLICATOR_APPLY && !apply->broken &&
-            !pay_rows(region, apply))
+            !apply->early && !pay_rows(region, apply))
             return false;
         /* Rows of the ledger that came ahead of these records may have met a full disk. */
         apply->broken |= apply->ledger_voids != region->ledger_voids;

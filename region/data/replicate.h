@@ -21,6 +21,10 @@ void replicate_trim(struct region *region, struct partition *partition);
 bool apply_valid(struct region *region, const struct partition *partition,
                  const struct replicator_effect *effect);
 void apply_begin(struct region *region, const struct replicator_effect *effect);
+/* Applies one record ahead of its origin's log. The vector stays, so the log brings the record
+ * again, as it does after a snapshot. */
+void apply_early(struct region *region, struct partition *partition, uint16_t origin,
+                 const struct replicator_row *row);
 void apply_swept(struct region *region, struct apply *apply, bool swept);
 /* The oldest that is not yet resolved against the items; NULL if there is none. */
 struct apply *apply_first_waiting(const struct partition *partition);

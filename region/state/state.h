@@ -404,6 +404,8 @@ struct region {
 
     struct empty_ranges empty;   /* data/batch.c keeps them true */
     struct overlay *overlay;     /* data/overlay.h; NULL: all reads show the present */
+    uint64_t early_id;           /* of the newest REGION_EARLY */
+    uint32_t early_count;        /* the writes of such inputs that are not durable yet */
     struct zones *zones;         /* core/router_zones.c; NULL: nothing was ever stopped */
     struct meter_region *meters; /* meter.c; NULL: nothing was measured yet */
 

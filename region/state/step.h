@@ -136,7 +136,8 @@ enum region_input_kind {
     REGION_RESOURCES,      /* bytes: the new array of struct resource; may precede START */
     REGION_S3_DONE,        /* task: it has been performed */
     REGION_TIMEOUT,        /* region_deadline has come */
-    REGION_LAG             /* bytes: the new array of struct lag_rule; may precede START */
+    REGION_LAG,            /* bytes: the new array of struct lag_rule; may precede START */
+    REGION_EARLY           /* id, bytes: peers' writes, ahead of their logs (core/replication.h) */
 };
 
 /* The streams of a pair of Regions: each Region opens those that carry its own log and what it says

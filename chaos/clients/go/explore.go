@@ -26,10 +26,11 @@ var storyLine = regexp.MustCompile(`(?m)^( +)story: (\S+)$`)
 
 // A Search has the options of [Cluster.Explore]. A zero field has the default of the command "tidemark explore".
 type Search struct {
-	Faults []string      // kinds of faults, or the groups "requests", "regions" and "all"
+	Faults []string      // kinds of faults, or the groups "requests", "regions", "replication" and "all"
 	Depth  int           // the most faults in one run
 	Runs   int           // the budget of runs
 	Time   time.Duration // the budget of time
+	Lag    time.Duration // how late a write is in the group "replication"
 	Replay string        // a story to run alone
 	Accept string        // the path of a file of accepted findings
 	Strict bool          // a hazard fails the search
@@ -92,7 +93,7 @@ func (s Search) request(t testing.TB) map[string]any {
 	t.Helper()
 	body := map[string]any{
 		"test": t.Name(), "faults": s.Faults, "depth": s.Depth, "runs": s.Runs,
-		"time_ms": s.Time.Milliseconds(), "replay": s.Replay, "strict": s.Strict,
+		"time_ms": s.Time.Milliseconds(), "lag_ms": s.Lag.Milliseconds(), "replay": s.Replay, "strict": s.Strict,
 	}
 	maps.DeleteFunc(body, func(_ string, value any) bool { return reflect.ValueOf(value).IsZero() })
 	if s.Accept != "" {

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"runtime"
 	"testing"
+	"time"
 )
 
 var lostAnswers = Search{Faults: []string{"lost-answer"}}
@@ -46,6 +47,16 @@ func TestABugIsFoundReplayedAndAccepted(t *testing.T) {
 	accepted := filepath.Join(out, "accepted.txt")
 	must(t, os.WriteFile(accepted, []byte(regexp.MustCompile(`accept: (.*)`).FindStringSubmatch(text)[1]), 0o666))
 	c.Explore(t, Search{Accept: accepted}, body)
+}
+
+func TestALateWriteIsFound(t *testing.T) {
+	c := shared(t)
+	fails(t, "It took 5.*in eu-west-1 missed it", func(t testing.TB) {
+		c.Explore(t, Search{Faults: []string{"lag"}, Lag: 5 * time.Second}, func(t testing.TB) {
+			must(t, add(c, usa, "orders", "a"))
+			equal(t, count(t, c, europe, "a"), "1")
+		})
+	})
 }
 
 func TestEachEndOfARunFailsTheSearch(t *testing.T) {

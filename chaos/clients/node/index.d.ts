@@ -227,7 +227,7 @@ export interface ClientConfig {
 export type FaultValue = string | number | boolean | readonly string[] | undefined;
 
 export type RequestFaultKind = 'lost-answer' | 'refused' | 'unprocessed' | 'short-page' | 'stale-read' | 'conflict'
-  | 'region-outage' | 'region-loss' | 'torn-transaction' | 'late-write';
+  | 'region-outage' | 'region-loss' | 'torn-transaction' | 'late-write' | 'failed-after-write' | 'empty-page';
 
 export interface RequestFaultOptions {
   /** The default is all Regions. */
@@ -245,7 +245,7 @@ export interface RequestFaultOptions {
 
 export interface ExploreOptions {
   /** Kinds and groups. The default is `['requests']`. */
-  faults?: readonly (RequestFaultKind | 'requests' | 'regions' | 'all')[];
+  faults?: readonly (RequestFaultKind | 'lag' | 'overtaken' | 'requests' | 'regions' | 'replication' | 'all')[];
   /**
    * Runs after each run that has passed, without faults, when all Regions are back and have converged.
    * It fails by an error, or by returning `false`.
@@ -257,6 +257,8 @@ export interface ExploreOptions {
   runs?: number;
   /** The budget of time. The default is 600,000. */
   timeMs?: number;
+  /** How late a write is in the group `replication`, up to 5,000. The default is 1,500. */
+  lagMs?: number;
   /** A finding's story. It is then the only run. */
   replay?: string;
   /** A directory for `report.html`, `junit.xml` and `explore.json`. */

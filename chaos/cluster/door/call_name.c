@@ -5,6 +5,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "region/api/shape/stream_names.h"
 #include "region/item/item_json.h"
 
 /* Programs draw the table's name, and the strings and numbers that they write into a statement. */
@@ -85,6 +86,21 @@ void call_name_item(const struct tail_item *item, struct buf *to)
 {
     json_t *key cleanup(json_release) = call_name_key_json(item);
     call_name_key(key, to);
+}
+
+uint64_t call_name_stream(struct body_targets *targets)
+{
+    const char *text = json_get_text_or(targets->root, "ShardIterator", "");
+    const char *slash = strchr(text, '/'); /* ...:table/NAME/stream/... */
+    struct shard_iterator iterator;
+    struct bytes arn;
+    if (slash == NULL || !iterator_read(bytes_text(text), &arn, &iterator))
+        return 0;
+    targets->at[0] = (struct body_target){.table = bytes_make(slash + 1, strcspn(slash + 1, "/")),
+                                          .part = targets->root};
+    targets->count = 1;
+    const uint64_t position[] = {iterator.shard.opened_ms, iterator.shard.mark, iterator.next};
+    return hash_on(hash_on(0, arn), bytes_make(position, sizeof(position)));
 }
 
 uint32_t call_name_item_count(const struct body_targets *targets)

@@ -21,6 +21,9 @@ json_t *call_name_key_json(const struct tail_item *item);
 /* Appends such a key as {"id":"c7"}. False: it is no key. */
 bool call_name_key(json_t *key, struct buf *to);
 void call_name_item(const struct tail_item *item, struct buf *to);
+/* Makes the stream's table the target of a GetRecords. Returns a hash of the iterator's position,
+ * or 0 if the iterator is malformed. */
+uint64_t call_name_stream(struct body_targets *targets);
 /* As call.item_count. */
 uint32_t call_name_item_count(const struct body_targets *targets);
 

@@ -103,6 +103,14 @@ static void add_hit(struct degraded_call *drawn, struct degrade_rule *rule)
     }
 }
 
+static void set_degraded(struct door_call *call, const struct degraded_call *drawn)
+{
+    call->degraded = xmalloc(sizeof(*drawn));
+    *call->degraded = *drawn;
+    check(uv_timer_init(&call->door->route.cluster->loop->uv, &call->degraded->timer) == 0);
+    call->degraded->timer.data = call;
+}
+
 void door_degrade_draw(struct door_call *call)
 {
     const struct degrade_rules *rules = &call->door->degrade[call->region->index];
@@ -115,12 +123,17 @@ void door_degrade_draw(struct door_call *call)
             add_hit(&drawn, rule);
             rule->on_hit(rule->context, rule->id, call->region);
         }
-    if (drawn.effect == DEGRADE_NONE && drawn.delay_ms == 0)
-        return;
-    call->degraded = xmalloc(sizeof(drawn));
-    *call->degraded = drawn;
-    check(uv_timer_init(&call->door->route.cluster->loop->uv, &call->degraded->timer) == 0);
-    call->degraded->timer.data = call;
+    if (drawn.effect != DEGRADE_NONE || drawn.delay_ms > 0)
+        set_degraded(call, &drawn);
+}
+
+void door_degrade_fail(struct door_call *call, enum api_error error, bool applied)
+{
+    if (call->degraded == NULL)
+        set_degraded(call, &(struct degraded_call){0});
+    call->degraded->effect = DEGRADE_ERROR;
+    call->degraded->error = error;
+    call->degraded->applied = applied;
 }
 
 void door_degrade_end(struct door_call *call)

@@ -7,6 +7,7 @@
 
 #include "chaos/cluster/door/door_followup.h"
 #include "chaos/cluster/door/door_internal.h"
+#include "chaos/cluster/door/door_lag.h"
 #include "chaos/cluster/door/door_regions.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "chaos/verdict/journal/line.h"
@@ -173,11 +174,9 @@ static void on_overtaken(struct loop_task *task)
 static enum op_strike strike_of(const struct door_try *attempt)
 {
     static const enum op_strike strikes[REQUEST_FAULT_COUNT + 1] = {
-        [REQUEST_REFUSED] = OP_STRIKE_REFUSE,
-        [REQUEST_UNPROCESSED] = OP_STRIKE_UNPROCESSED,
-        [REQUEST_SHORT_PAGE] = OP_STRIKE_SHORT_PAGE,
-        [REQUEST_STALE_READ] = OP_STRIKE_STALE,
-        [REQUEST_CONFLICT] = OP_STRIKE_CONFLICT};
+        [REQUEST_REFUSED] = OP_STRIKE_REFUSE,        [REQUEST_UNPROCESSED] = OP_STRIKE_UNPROCESSED,
+        [REQUEST_SHORT_PAGE] = OP_STRIKE_SHORT_PAGE, [REQUEST_EMPTY_PAGE] = OP_STRIKE_SHORT_PAGE,
+        [REQUEST_STALE_READ] = OP_STRIKE_STALE,      [REQUEST_CONFLICT] = OP_STRIKE_CONFLICT};
     if (attempt->fault == REQUEST_TORN_TRANSACTION)
         return (enum op_strike)(OP_STRIKE_TEAR + door_try_part(attempt));
     return strikes[attempt->fault];
@@ -200,6 +199,15 @@ static bool loses_answer(struct door_faults *faults, struct door_try *attempt)
         return false;
     door_followup_expect_retry(&faults->trace, &attempt->seen);
     return true;
+}
+
+/* Answers with status 500. Only an SDK's id tells a retry from the program's own next call. */
+static void fail_try(struct door_faults *faults, struct door_try *attempt)
+{
+    attempt->seen.failed = true;
+    if (attempt->seen.has_id)
+        set_put(&faults->trace.failing, attempt->seen.identity, 1);
+    door_degrade_fail(attempt->call, API_INTERNAL, attempt->seen.served);
 }
 
 /* With a service, the Region's copy crashes in place of the program, which is its user. */
@@ -226,6 +234,9 @@ static bool pass_stage(struct door_try *attempt)
             return true;
         list_append(&faults->preparing, &attempt->link);
         return false;
+    case DOOR_LAGGING:
+        door_lag_before(call->door->lag, attempt);
+        return false;
     case DOOR_BEFORE:
         door_regions_before(call->door->regions, attempt);
         return false;
@@ -233,7 +244,12 @@ static bool pass_stage(struct door_try *attempt)
         return attempt->fault != REQUEST_LATE_WRITE || !keep_back(faults, attempt);
     case DOOR_AT_REGION:
         call->strike = strike_of(attempt);
+        if (!faults->healed && set_find(faults->trace.failing, attempt->seen.identity) != NULL)
+            fail_try(faults, attempt);
         door_call_admit(call);
+        return false;
+    case DOOR_DELIVERING:
+        door_lag_after(call->door->lag, attempt);
         return false;
     case DOOR_AFTER:
         door_regions_after(call->door->regions, attempt);
@@ -250,6 +266,8 @@ static bool pass_stage(struct door_try *attempt)
         crash(call);
         return false;
     case DOOR_OVER:
+        if (strikes_answer(attempt, REQUEST_FAILED_AFTER_WRITE))
+            fail_try(faults, attempt);
         if (loses_answer(faults, attempt))
             door_call_drop(call);
         else
@@ -282,6 +300,9 @@ void door_try_begin(struct door_call *call)
     attempt->fault = REQUEST_FAULT_COUNT;
     door_trace_request(&faults->trace, exchange_request(call->exchange), call->region->id,
                        faults->paused || faults->healed, &attempt->seen);
+    /* Each position gets one empty page, so that a reader gets on. */
+    if (set_find(faults->trace.emptied, attempt->seen.position) != NULL)
+        attempt->seen.opens = false;
     if (attempt->seen.opens && attempt->seen.call != NULL)
         choose_step(faults, attempt);
     if (attempt->seen.opens)
@@ -298,6 +319,11 @@ void door_try_answered(struct door_try *attempt)
     struct door_call *call = attempt->call;
     door_trace_answer(&call->door->faults.trace, &attempt->seen,
                       door_record_tail(&call->answer->http), &call->answer->arena);
+    if (call->door->faults.in_run)
+        door_writes_note(&call->door->faults.writes, &call->door->faults.trace, &attempt->seen,
+                         call->door->route.cluster);
+    if (attempt->seen.tail.head.struck && attempt->seen.position != 0)
+        set_put(&call->door->faults.trace.emptied, attempt->seen.position, 1);
     if (attempt->seen.tail.head.struck) {
         struct buf detail cleanup(buf_deinit) = {0};
         door_trace_tell_missed(&call->door->faults.trace, &attempt->seen, &detail);
@@ -311,6 +337,7 @@ void door_try_answered(struct door_try *attempt)
 void door_try_end(struct door_try *attempt)
 {
     struct door *door = attempt->call->door;
+    door_lag_end(door->lag, attempt);
     door_regions_end(door->regions, attempt);
     if (attempt->stage == DOOR_CRASHED)
         door->faults.trace.calls_at_crash = door->faults.trace.trace.call_count;
@@ -347,6 +374,8 @@ static void disarm(struct door *door, const struct door_rule *rule)
             door_call_drop(call);
     }
     door_regions_review(door->regions);
+    if (rule == NULL)
+        door_lag_release(door->lag);
 }
 
 /* Tries that are under way belong to no later trace. */
@@ -356,6 +385,7 @@ static void restart_trace(struct door *door)
         if (call->attempt != NULL)
             call->attempt->seen.call = NULL;
     door_trace_restart(&door->faults.trace, door->faults.in_run);
+    door_writes_deinit(&door->faults.writes);
     door_regions_restart(door->regions);
 }
 
@@ -369,14 +399,14 @@ static void on_prepared(void *context)
 static void note_change(struct door *door)
 {
     struct door_faults *faults = &door->faults;
-    unsigned kinds = faults->run.kinds;
-    for (uint32_t i = 0; i < faults->run.story.count; i++)
-        kinds |= 1u << faults->run.story.steps[i].kind;
+    unsigned kinds = faults->run.kinds | story_kinds(&faults->run.story);
     faults->active = faults->in_run;
     for (uint32_t i = 0; i < DOOR_RULES_MAX; i++) {
         faults->active |= faults->rules[i] != NULL;
         kinds |= faults->rules[i] != NULL ? 1u << faults->rules[i]->kind : 0;
     }
+    faults->trace.has_streams =
+        (kinds & (1u << REQUEST_EMPTY_PAGE | REQUEST_KINDS_REPLICATION)) != 0;
     stale_window_set(door->route.cluster, kinds >> REQUEST_STALE_READ & 1, on_prepared, faults);
     if (!faults->active)
         restart_trace(door);
@@ -421,7 +451,7 @@ void door_run_end(struct door *door)
 
 bool door_rule_add(struct door *door, struct door_rule *rule)
 {
-    check(rule->kind != REQUEST_CRASH);
+    check(rule->kind != REQUEST_CRASH && !request_fault_lags(rule->kind));
     for (uint32_t i = 0; i < DOOR_RULES_MAX; i++) {
         if (door->faults.rules[i] == NULL) {
             door->faults.rules[i] = rule;
@@ -451,6 +481,7 @@ void door_faults_init(struct door *door)
     list_init(&door->faults.preparing);
     list_init(&door->faults.late);
     door->regions = door_regions_new(door);
+    door->lag = door_lag_new(door);
     restart_trace(door);
 }
 
@@ -460,6 +491,8 @@ void door_faults_reset(struct door *door)
     trace->trace.erased |= trace->calls_at_crash > 0 &&
                            trace->calls_at_crash == trace->trace.call_count && !door->faults.healed;
     door_trace_forget_items(trace);
+    door_writes_deinit(&door->faults.writes);
+    door_lag_reset(door->lag);
     door_regions_reset(door->regions);
 }
 
@@ -467,5 +500,7 @@ void door_faults_deinit(struct door *door)
 {
     stale_window_set(door->route.cluster, false, NULL, NULL);
     door_trace_restart(&door->faults.trace, false);
+    door_writes_deinit(&door->faults.writes);
+    door_lag_free(door->lag);
     door_regions_free(door->regions);
 }

@@ -19,6 +19,7 @@ struct door_run {
      * connection only after the client has. */
     void (*crash)(void *context);
     void *context;
+    uint32_t lag_ms; /* of a write that the story makes late */
 };
 
 /* Begins a new trace. From now on the door answers a write only when the running replicas have it,

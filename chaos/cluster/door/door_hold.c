@@ -43,6 +43,7 @@ void door_hold_add(struct door_hold *hold, const struct tail *tail, uint32_t num
             struct held_item *held = &hold->at[hold->count++];
             *held = (struct held_item){
                 {"", item->partition, item->version, table->mode == TABLE_STRONG},
+                .key_hash = hash_on(0, item->key),
                 .number = number,
                 .due_ns = now_ns + DOOR_HOLD_MS_MAX * UINT64_C(1000000)};
             snprintf(held->write.table, sizeof(held->write.table), "%.*s", (int)table->name.len,

@@ -16,8 +16,9 @@ enum {
 
 struct held_item {
     struct item_write write;
-    uint32_t number; /* of its request among the Region's writes; 0: none */
-    uint64_t due_ns; /* of its release */
+    uint64_t key_hash; /* of tail_item.key */
+    uint32_t number;   /* of its request among the Region's writes; 0: none */
+    uint64_t due_ns;   /* of its release */
     bool released;
     char name[TRACE_TEXT_MAX]; /* orders {"id":"7"} */
 };

@@ -6,7 +6,8 @@
  * traced or a rule is set, each of the program's requests also has a struct door_try, and
  * door_faults.c leads it through these stages:
  *
- *   PREPARING -> BEFORE -> [LATE] -> AT_REGION -> AFTER -> OVERTAKING -> [CRASHED] -> the client
+ *   PREPARING -> LAGGING -> BEFORE -> [LATE] -> AT_REGION -> DELIVERING -> AFTER -> OVERTAKING
+ *   -> [CRASHED] -> the client
  *
  * A try can wait in each stage. It can end in each too, because its client may leave. */
 
@@ -18,14 +19,17 @@
 #include "chaos/cluster/door/door_observer.h"
 #include "chaos/cluster/door/door_route.h"
 #include "chaos/cluster/door/door_trace.h"
+#include "chaos/cluster/door/door_writes.h"
 
 enum { DOOR_LATE_MAX = 256 }; /* late writes that wait; further writes are not struck */
 
 enum door_stage {
     DOOR_PREPARING,  /* until the Regions keep notes for stale reads */
+    DOOR_LAGGING,    /* until the logs lag, if its write is to be late */
     DOOR_BEFORE,     /* a Region may be lost first */
     DOOR_LATE,       /* a late write, until another call writes its item */
     DOOR_AT_REGION,  /* door.c has it */
+    DOOR_DELIVERING, /* until its writes that are not late have passed the lagging logs */
     DOOR_AFTER,      /* until the replicas have its writes */
     DOOR_OVERTAKING, /* until the late writes of its items have arrived */
     DOOR_CRASHED,    /* until the program is dead */
@@ -46,13 +50,16 @@ struct door_try {
     struct door_rule *rule;
     uint64_t counted_by; /* one bit for each index of door_faults.rules */
 
+    struct delivery *delivery; /* of door_lag.c, or NULL */
+    bool delivered; /* its writes to eventual tables have arrived, or are late on purpose */
+
     bool late;                  /* the door has closed its connection, and has kept the request */
     struct door_try *overtaker; /* of a late write: the try that waits for it */
     uint32_t overtaken;         /* the late writes that this try waits for */
     struct loop_task resume;    /* when they have ended */
 };
 
-/* Of a torn transaction: the index of the part that replicates. */
+/* The index of the part of a torn transaction that replicates, or of the overtaken item. */
 static inline uint32_t door_try_part(const struct door_try *attempt)
 {
     return attempt->step != NULL && attempt->step->variant > 0 ? attempt->step->variant - 1 : 0;
@@ -63,6 +70,7 @@ struct door_faults {
     bool in_run, paused, healed;
     struct door_run run;
     struct door_trace trace;
+    struct door_writes writes;
     struct door_rule *rules[DOOR_RULES_MAX]; /* NULL: a free place */
     struct list preparing;                   /* struct door_try in the stage PREPARING */
     struct list late;                        /* struct door_try in the stage LATE */
@@ -92,6 +100,7 @@ struct door {
     struct door_faults faults;
     struct degrade_rules degrade[CLUSTER_MAX];
     struct door_regions *regions;
+    struct door_lag *lag;
     door_observer *observer;
     bool observes_data;
     struct door_calls calls_between[CLUSTER_MAX][CLUSTER_MAX]; /* by the Regions' indexes */
@@ -154,6 +163,8 @@ void door_forward_head(struct door_call *call, const struct http_answer *answer)
 
 /* Drops the delayed and stalled responses of a Region that has died. */
 void door_degrade_drop_responses(struct door *door, const struct region_process *region);
+/* Makes the call get this error. `applied`: it still goes to its Region. */
+void door_degrade_fail(struct door_call *call, enum api_error error, bool applied);
 /* Sets call->degraded if a rule hits the call. The functions below are only for such a call. */
 void door_degrade_draw(struct door_call *call);
 enum faults_verdict door_degrade_request(const struct door_call *call);

@@ -392,7 +392,7 @@ static void after_no_turn(struct turns *turns, struct door_try *attempt)
     struct door_hold written cleanup(door_hold_deinit) = {0};
     note_writes(turns, attempt, &written, false);
     for (uint32_t i = 0; i < written.count; i++) {
-        written.at[i].released = true;
+        written.at[i].released = written.at[i].write.strong || !attempt->delivered;
         for (uint32_t j = 0; j < CLUSTER_MAX && written.at[i].released; j++)
             written.at[i].released = !door_hold_join(&regions->turns[j].hold, &written.at[i]);
     }
@@ -414,7 +414,7 @@ void door_regions_after(struct door_regions *regions, struct door_try *attempt)
 void door_regions_end(struct door_regions *regions, struct door_try *attempt)
 {
     struct turns *turns = &regions->turns[attempt->call->region->index];
-    if (attempt->call->region->process == NULL)
+    if (attempt->call->region->process == NULL || attempt->seen.failed)
         door_region_trace_dead(&regions->trace, trace_of(regions), &attempt->seen, uv_hrtime());
     door_step_cancel(&regions->step, attempt);
     if (turns->owner != attempt)

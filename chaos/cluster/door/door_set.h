@@ -31,6 +31,14 @@ static inline void set_put(json_t **set, uint64_t key, uint32_t value)
     json_object_setn_new_nocheck(*set, (const char *)&key, sizeof(key), json_integer(value));
 }
 
+/* Returns the new value. */
+static inline uint32_t set_increment(json_t **set, uint64_t key)
+{
+    uint32_t value = set_get(*set, key) + 1;
+    set_put(set, key, value);
+    return value;
+}
+
 static inline void set_remove(json_t *set, uint64_t key)
 {
     json_object_deln(set, (const char *)&key, sizeof(key));

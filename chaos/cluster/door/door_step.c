@@ -49,11 +49,17 @@ static bool is_awaited(const struct item_write *write, const struct region_proce
             continue;
         if (link->from->state != REGION_RUNNING || link_has_fault(link))
             return false;
-        uint64_t longest_ms = link_delay_ms(link) + 2 * link_configured(link).lag_ms;
+        uint64_t longest_ms =
+            link_delay_ms(link) + 2 * link_configured(link).lag_ms + region->cluster->story_lag_ms;
         if (longest_ms > *delay_ms)
             *delay_ms = longest_ms;
     }
     return true;
+}
+
+bool door_step_reaches(const struct item_write *write, const struct region_process *region)
+{
+    return is_awaited(write, region, &(uint64_t){0});
 }
 
 static void take_answer(void *context, struct region_process *region,

@@ -28,6 +28,9 @@ struct door_step {
 /* Appends the write to a JSON array, as a Region's routes /tidemark/replication-* take it. */
 void door_step_name(const struct item_write *write, json_t *to);
 
+/* Whether the write is to arrive in this Region: no fault of a process or link keeps it away. */
+bool door_step_reaches(const struct item_write *write, const struct region_process *region);
+
 void door_step_init(struct door_step *step, struct cluster *cluster);
 /* `writes` are borrowed for this call only. `done` may come from within it. If the wait is
  * cancelled, `done` does not come. */

@@ -31,10 +31,13 @@ void door_trace_restart(struct door_trace *trace, bool traces)
 {
     door_trace_forget_items(trace);
     json_decref(trace->open);
+    json_decref(trace->failing);
+    json_decref(trace->emptied);
     json_decref(trace->created);
     json_decref(trace->creations);
     json_decref(trace->schemas);
     json_decref(trace->numbers);
+    json_decref(trace->shape_numbers);
     arena_deinit(&trace->texts);
     free(trace->trace.calls);
     *trace = (struct door_trace){.trace.single_tables = ""};
@@ -47,7 +50,7 @@ const char *door_trace_text(struct door_trace *trace, struct bytes text)
     return text.len == 0 ? "" : bytes_copy_text(&trace->texts, utf8_prefix(text, TRACE_TEXT_MAX));
 }
 
-static uint32_t place_of(const struct door_trace *trace, const struct call *call)
+uint32_t door_trace_place(const struct door_trace *trace, const struct call *call)
 {
     return call == NULL ? 0 : (uint32_t)(call - trace->trace.calls) + 1;
 }
@@ -119,8 +122,7 @@ static struct call *add_call(struct door_trace *trace, const struct trace_try *a
         return NULL;
     }
     uint64_t counter = hash_on((uint64_t)region << 32 | attempt->operation, bytes_text(least));
-    uint32_t number = set_get(trace->numbers, counter) + 1;
-    set_put(&trace->numbers, counter, number);
+    uint32_t number = set_increment(&trace->numbers, counter);
     struct call *call = &trace->trace.calls[trace->trace.call_count++];
     *call = (struct call){
         .point = {region, attempt->operation, bytes_copy_text(&trace->texts, bytes_text(least)),
@@ -133,6 +135,8 @@ static struct call *add_call(struct door_trace *trace, const struct trace_try *a
         .key = key_text(trace, json_object_get(first->part, "Key")),
         .item_count = call_name_item_count(&attempt->targets),
         .detail = ""};
+    call->named_number = set_increment(&trace->shape_numbers, call->named_shape);
+    call->keyed_number = set_increment(&trace->shape_numbers, ~call->keyed_shape);
     return call;
 }
 
@@ -146,15 +150,19 @@ static bool is_transaction(enum op_kind operation)
 static bool reads_page(const struct trace_try *attempt)
 {
     return attempt->operation == OP_QUERY || attempt->operation == OP_SCAN ||
+           attempt->operation == OP_GET_RECORDS ||
            (attempt->operation == OP_EXECUTE_STATEMENT && !attempt->writes);
 }
 
 static unsigned may_fit(const struct trace_try *attempt)
 {
+    if (attempt->operation == OP_GET_RECORDS)
+        return FITS(EMPTY_PAGE);
     unsigned fits = FITS(REFUSED) | FITS(REGION_OUTAGE) | FITS(REGION_LOSS);
     bool transacts = is_transaction(attempt->operation);
     if (attempt->writes)
-        fits |= FITS(LOST_ANSWER) | FITS(LATE_WRITE) | FITS(CRASH) | FITS(CONFLICT);
+        fits |= FITS(LOST_ANSWER) | FITS(LATE_WRITE) | FITS(CRASH) | FITS(CONFLICT) |
+                FITS(FAILED_AFTER_WRITE) | REQUEST_KINDS_REPLICATION;
     if (transacts)
         fits |= FITS(CONFLICT) | (attempt->writes ? FITS(TORN_TRANSACTION) : 0);
     if (!attempt->writes && !transacts)
@@ -175,7 +183,9 @@ void door_trace_request(struct door_trace *trace, const struct http_request *req
     if (ret->operation == OP_KIND_COUNT)
         return;
     body_targets_init(&ret->targets, ret->operation, request->body);
-    if (!quality_is_about_items(ret->operation) ||
+    if (ret->operation == OP_GET_RECORDS && trace->has_streams)
+        ret->position = call_name_stream(&ret->targets);
+    if ((!quality_is_about_items(ret->operation) && ret->position == 0) ||
         ret->targets.count + ret->targets.check_count == 0)
         return;
     for (uint32_t i = 0; i < ret->targets.count; i++)
@@ -206,15 +216,24 @@ void door_trace_request(struct door_trace *trace, const struct http_request *req
 
 void door_trace_expect_retry(struct door_trace *trace, const struct trace_try *attempt)
 {
-    set_put(&trace->open, attempt->identity, place_of(trace, attempt->call));
+    set_put(&trace->open, attempt->identity, door_trace_place(trace, attempt->call));
 }
 
 /* ---- Answers ---- */
 
-/* False: the tail's items are a sample of a page. */
-static bool names_items(const struct trace_try *attempt)
+bool door_trace_names_items(const struct trace_try *attempt)
 {
     return !reads_page(attempt) || attempt->tail.head.kind == OP_GET_ITEM;
+}
+
+bool door_trace_selects(const struct trace_try *attempt)
+{
+    static const char *const selective[] = {"IndexName", "FilterExpression", "QueryFilter",
+                                            "ScanFilter", "Statement"};
+    bool selects = false;
+    for (size_t i = 0; i < array_len(selective); i++)
+        selects |= json_object_get(attempt->targets.at[0].part, selective[i]) != NULL;
+    return selects;
 }
 
 bool door_trace_is_written(const struct tail *tail, const struct tail_item *item)
@@ -246,7 +265,7 @@ static void note_writes(struct door_trace *trace, struct trace_try *attempt,
                         const struct tail_table *table)
 {
     uint64_t of_table = hash_on(0, table->name);
-    uint32_t changes = 0, place = place_of(trace, attempt->call);
+    uint32_t changes = 0, place = door_trace_place(trace, attempt->call);
     for (uint32_t i = 0; i < table->item_count; i++) {
         const struct tail_item *item = &table->items[i];
         uint64_t of_item = hash_on(of_table, item->key);
@@ -280,8 +299,6 @@ static void note_writes(struct door_trace *trace, struct trace_try *attempt,
 static bool may_be_stale(const struct door_trace *trace, const struct trace_try *attempt,
                          const struct tail_table *table)
 {
-    static const char *const selective[] = {"IndexName", "FilterExpression", "QueryFilter",
-                                            "ScanFilter", "Statement"};
     uint64_t of_table = hash_on(0, table->name);
     uint32_t changes = table->consistent ? 0 : set_get(trace->changed, of_table);
     if (changes == 0)
@@ -289,13 +306,10 @@ static bool may_be_stale(const struct door_trace *trace, const struct trace_try 
     for (uint32_t i = 0; i < table->item_count; i++)
         if (set_find(trace->changed, hash_on(of_table, table->items[i].key)) != NULL)
             return true;
-    if (names_items(attempt))
+    if (door_trace_names_items(attempt))
         return table->item_count == 0;
-    bool selects = false;
-    for (size_t i = 0; i < array_len(selective); i++)
-        selects |= json_object_get(attempt->targets.at[0].part, selective[i]) != NULL;
     return attempt->tail.count > table->item_count ||
-           (changes & (selects ? CHANGED_REPLACED : CHANGED_DELETED)) != 0;
+           (changes & (door_trace_selects(attempt) ? CHANGED_REPLACED : CHANGED_DELETED)) != 0;
 }
 
 /* As call.crosses, for one table. */
@@ -306,7 +320,7 @@ static bool crosses_regions(const struct door_trace *trace, const struct trace_t
     uint16_t region = attempt->call->point.region;
     if (table->mode != TABLE_EVENTUAL || set_find(trace->writers, of_table) == NULL)
         return false;
-    if (!names_items(attempt))
+    if (!door_trace_names_items(attempt))
         return set_get(trace->writers, of_table) != region;
     for (uint32_t i = 0; i < table->item_count; i++) {
         const struct tail_item *item = &table->items[i];
@@ -342,7 +356,7 @@ void door_trace_tell_missed(const struct door_trace *trace, const struct trace_t
     }
 }
 
-/* The kinds that lose a Region are not among them. */
+/* The kinds that lose a Region or delay replication are not among them. */
 static unsigned confirmed_kinds(const struct door_trace *trace, const struct trace_try *attempt)
 {
     const struct tail *tail = &attempt->tail;
@@ -350,7 +364,8 @@ static unsigned confirmed_kinds(const struct door_trace *trace, const struct tra
     if (tail->head.outcome != OP_OUTCOME_DONE)
         return fits;
     fits |= FITS(LOST_ANSWER) | FITS(LATE_WRITE) | FITS(CRASH) | FITS(UNPROCESSED) |
-            (tail->head.long_page ? FITS(SHORT_PAGE) : 0);
+            (tail->head.long_page ? FITS(SHORT_PAGE) | FITS(EMPTY_PAGE) : 0) |
+            (attempt->wrote ? FITS(FAILED_AFTER_WRITE) : 0);
     for (uint32_t i = 0; i < tail->table_count; i++) {
         if (is_transaction(attempt->operation) || tail->tables[i].mode == TABLE_STRONG)
             fits |= FITS(CONFLICT);
@@ -431,7 +446,8 @@ static void note_try(struct door_trace *trace, const struct trace_try *attempt)
     if (attempt->index < TRACE_TRIES_MAX)
         call->tries[attempt->index] = try_of(attempt);
     call->stale |= tail->head.stale;
-    for (uint32_t i = 0; i < tail->table_count && call->key[0] == 0 && names_items(attempt); i++)
+    for (uint32_t i = 0;
+         i < tail->table_count && call->key[0] == 0 && door_trace_names_items(attempt); i++)
         if (bytes_is(tail->tables[i].name, call->table) && tail->tables[i].item_count > 0) {
             json_t *key cleanup(json_release) = call_name_key_json(&tail->tables[i].items[0]);
             call->key = key_text(trace, key);
@@ -472,8 +488,10 @@ void door_trace_end(struct door_trace *trace, struct trace_try *attempt, bool to
         note_resending(trace, attempt, told);
         /* A later call decides whether this one can be late. */
         attempt->call->fits |= attempt->fits & ~FITS(LATE_WRITE);
-        if (attempt->index < TRACE_TRIES_MAX)
+        if (attempt->index < TRACE_TRIES_MAX) {
             attempt->call->tries[attempt->index].told = told;
+            attempt->call->tries[attempt->index].failed = attempt->failed;
+        }
     }
     /* A batch of statements is answered with 200, whatever error its tail has. */
     bool is_final =

@@ -16,6 +16,7 @@
 struct door_trace {
     struct trace trace; /* `calls` is NULL outside a run, and does not move within one */
     struct arena texts;
+    bool has_streams;        /* GetRecords counts as a call on items */
     uint32_t calls_at_crash; /* when the program was killed; 0: it was not */
     /* A struck call that has written, and whose client has had no answer; its body. Or NULL. */
     struct call *untold;
@@ -23,13 +24,16 @@ struct door_trace {
     json_t *sample_keys; /* an object: the names of tables -> the key of one item */
     /* Sets of door_set.h. */
     json_t *expected;  /* of door_followup.c */
+    json_t *failing;   /* calls whose retries get status 500 */
+    json_t *emptied;   /* positions in streams that have had their empty page */
     json_t *open;      /* calls that may be sent again -> their place in the trace from 1, or 0 */
     json_t *created;   /* tables -> their place in the order of creation */
     json_t *creations; /* tables -> how often they were created */
     json_t *schemas;   /* created tables -> a hash of their keys and indexes */
     json_t *numbers;   /* Region, operation and table -> the calls so far */
-    json_t *written;   /* items -> the place of the call that has last tried to write them */
-    json_t *changed;   /* items -> a hash of their last version; tables -> what writes have done */
+    json_t *shape_numbers; /* the same for named shapes, and for the complements of keyed ones */
+    json_t *written;       /* items -> the place of the call that has last tried to write them */
+    json_t *changed; /* items -> a hash of their last version; tables -> what writes have done */
     json_t
         *writers; /* items -> their last writer's Region; tables -> the only one, or UINT32_MAX */
 };
@@ -46,7 +50,9 @@ struct trace_try {
     unsigned fits;
     uint64_t identity;  /* the key in door_trace.open; 0: it is no request on items */
     uint64_t body_hash; /* of a write that is a try of a point */
+    uint64_t position;  /* of a GetRecords: a hash of its shard and its next record */
     bool has_id;
+    bool failed; /* as in struct call_try */
 
     /* Of the Region's answer. */
     bool served, wrote;
@@ -73,6 +79,12 @@ void door_trace_end(struct door_trace *trace, struct trace_try *attempt, bool to
 void door_trace_tell_missed(const struct door_trace *trace, const struct trace_try *attempt,
                             struct buf *to);
 
+/* False: the tail's items are only a sample of a page. */
+bool door_trace_names_items(const struct trace_try *attempt);
+/* Whether a page may leave an item out because of its values. */
+bool door_trace_selects(const struct trace_try *attempt);
+/* The call's index in the trace plus 1, or 0 for NULL. */
+uint32_t door_trace_place(const struct door_trace *trace, const struct call *call);
 /* Whether the request has written the item, even if that changed nothing. */
 bool door_trace_is_written(const struct tail *tail, const struct tail_item *item);
 /* A copy that lasts as long as the trace. */

@@ -33,6 +33,7 @@ struct explore_api {
     struct search search;
     struct planner *planner; /* NULL: there is no search */
     uint64_t began_ms, first_run_ms;
+    uint32_t first_run_calls;
     uint64_t failed_retries; /* in all searches, since a client may outlive them */
 
     struct run {
@@ -65,8 +66,10 @@ static void tell_waiter(struct explore_api *api, const char *event)
 
 static void stop_clock(struct explore_api *api)
 {
-    if (api->run.number == 1 && !api->run.healed)
+    if (api->run.number == 1 && !api->run.healed) {
         api->first_run_ms = now_ms() - api->run.began_ms;
+        api->first_run_calls = door_run_trace(api->door)->call_count;
+    }
     uv_timer_stop(&api->timer);
     tell_waiter(api, "over");
 }
@@ -139,6 +142,18 @@ static uint64_t run_ms_max(const struct explore_api *api)
            (api->run.number == 1 ? api->search.time_ms : RUN_FACTOR * api->first_run_ms);
 }
 
+/* Returns the time that the run's faults may cost. A program may wait for each late write. Only as
+ * many count as the first run had calls, or a hung program that keeps writing would never end. */
+static uint64_t faults_ms(const struct explore_api *api, const struct trace *trace)
+{
+    uint64_t count = trace->struck_count;
+    if ((story_kinds(api->run.story) & REQUEST_KINDS_REPLICATION) == 0)
+        return count * RUN_FAULT_MS;
+    if (api->run.number > 1 && count > api->first_run_calls)
+        count = api->first_run_calls;
+    return count * (RUN_FAULT_MS + api->search.options.lag_ms);
+}
+
 /* The time in which an SDK retries a dead Region does not count. A run that retries for longer than
  * the whole search may take is given up, and is no failure. */
 static void on_run_timer(uv_timer_t *timer)
@@ -146,8 +161,8 @@ static void on_run_timer(uv_timer_t *timer)
     struct explore_api *api = timer->data;
     const struct trace *trace = door_run_trace(api->door);
     uint64_t retrying_ms = trace->retrying_ns / NS_PER_MS, at_ms = now_ms();
-    uint64_t deadline_ms = api->run.began_ms + run_ms_max(api) + retrying_ms +
-                           (uint64_t)RUN_FAULT_MS * trace->struck_count;
+    uint64_t deadline_ms =
+        api->run.began_ms + run_ms_max(api) + retrying_ms + faults_ms(api, trace);
     api->run.abandoned = at_ms < deadline_ms && retrying_ms > api->search.time_ms;
     if (at_ms < deadline_ms && !api->run.abandoned) {
         uv_timer_start(timer, on_run_timer, deadline_ms - at_ms, 0);
@@ -212,8 +227,8 @@ static void on_reset(struct baseline_wait *wait, const char *error)
     api->run.number++;
     api->run.began_ms = now_ms();
     stacks_set_quiet(api->control->cluster->stacks, true);
-    door_run_begin(api->door,
-                   &(struct door_run){*api->run.story, api->search.options.kinds, on_crash, api});
+    door_run_begin(api->door, &(struct door_run){*api->run.story, api->search.options.kinds,
+                                                 on_crash, api, api->search.options.lag_ms});
     uv_timer_start(&api->timer, on_run_timer, run_ms_max(api), 0);
     story_write(api->run.story, &name);
     control_reply(steal(&api->busy),

@@ -64,6 +64,7 @@ static void describe(const struct explore_arguments *arguments, struct job_plan 
         add_word(program, *word);
     json_array_extend(before, options);
     json_array_extend(before, plan->setting->places);
+    add_option(before, "--lag", arguments->lag);
     add_option(before, "--time", arguments->time);
     json_array_extend(after, program);
     json_object_set_new(ret_members, "program", program);
@@ -90,6 +91,16 @@ static bool take_time(const char *time, json_t *search, struct buf *error)
         (!value_time(bytes_text(time), &ns) || ns < 1000000 || ns / 1000000 > SEARCH_TIME_MS_MAX))
         return text_fail(error, "--time: expected a time such as 90s or 10m, from 1ms to 7 days");
     json_object_set_new(search, "time_ms", json_integer((json_int_t)(ns / 1000000)));
+    return true;
+}
+
+static bool take_lag(const char *lag, json_t *search, struct buf *error)
+{
+    uint64_t ns = (uint64_t)PLANNER_LAG_MS_DEFAULT * 1000000;
+    if (lag != NULL &&
+        (!value_time(bytes_text(lag), &ns) || ns < 1000000 || ns / 1000000 > PLANNER_LAG_MS_MAX))
+        return text_fail(error, "--lag: expected a time from 1ms to 5s, such as 800ms");
+    json_object_set_new(search, "lag_ms", json_integer((json_int_t)(ns / 1000000)));
     return true;
 }
 
@@ -160,7 +171,7 @@ int explore_run(const struct explore_arguments *arguments, const struct explore_
     if (out != NULL && *out == 0)
         return terminal_refuse("--out: expected a directory");
     if (!check_cluster(arguments, setting, &error) || !take_time(arguments->time, search, &error) ||
-        !take_accepted(arguments, search, &error))
+        !take_lag(arguments->lag, search, &error) || !take_accepted(arguments, search, &error))
         return terminal_refuse(buf_text(&error));
     json_t *empty cleanup(json_release) = plan.empty_report = check_search(search, &error);
     if (empty == NULL || !program_can_start(program[0], &error))

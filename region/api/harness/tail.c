@@ -10,6 +10,7 @@
 #include "conflict/base/hash.h"
 #include "conflict/base/plant.h"
 #include "region/item/key.h"
+#include "region/op/op_stream.h"
 #include "region/op/statement.h"
 #include "region/op/throttle.h"
 #include "region/op/transact.h"
@@ -331,6 +332,8 @@ struct tail tail_of_op(struct op *op)
     tail.head.struck = op->result.struck;
     tail.head.stale = op->result.stale;
     tail.head.long_page = op->result.scanned_count > 1 && op_page_may_end_early(op);
+    if (op->kind == OP_GET_RECORDS && op->detail == OP_DETAIL_SAMPLE && op->stream)
+        tail.head.long_page = op->stream->record_count > 0;
     if (op->answered) /* the parser may have stopped in the middle of the tables */
         return tail;
     add_tables(op, &tail);

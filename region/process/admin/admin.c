@@ -289,6 +289,7 @@ bool admin_handle(struct admin *admin, struct exchange *exchange)
             "/tidemark/read-delay, PUT /tidemark/stale-window, PUT /tidemark/zones, PUT "
             "/tidemark/flush, PUT /tidemark/zone-wipe, PUT /tidemark/scrub, PUT "
             "/tidemark/resources, PUT /tidemark/destinations, PUT /tidemark/skipped, "
-            "GET /tidemark/holding, PUT /tidemark/marks, PUT /tidemark/replication-lag");
+            "GET /tidemark/holding, PUT /tidemark/marks, PUT /tidemark/replication-lag, "
+            "PUT /tidemark/replication-rows, PUT /tidemark/replication-early");
     return true;
 }

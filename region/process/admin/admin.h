@@ -73,6 +73,7 @@ struct admin_zones { /* requests that wait for the next round */
 struct admin_waits { /* requests that wait for writes to arrive */
     struct write_list *at[ADMIN_WAITS_MAX];
     uint32_t count;
+    uint64_t early_id; /* of the newest REGION_EARLY */
 };
 
 struct admin_copies {

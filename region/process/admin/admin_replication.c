@@ -2,7 +2,9 @@
 /* Serves the routes by which the harness steers replication. PUT /tidemark/replication-hold
  * keeps writes of this Region from its peers. PUT /tidemark/replication-wait answers when reads
  * here show some writes. Both take a list of writes, and pass over tables that the Region lacks.
- * PUT /tidemark/replication-lag replaces the rules of region/table/lag_rule.h. */
+ * PUT /tidemark/replication-lag replaces the rules of region/table/lag_rule.h.
+ * PUT /tidemark/replication-rows gives the log's rows of some writes, and a peer's
+ * PUT /tidemark/replication-early applies them ahead of that log. */
 
 #include <jansson.h>
 
@@ -11,10 +13,14 @@
 #include "region/api/json/json.h"
 #include "region/core/replication.h"
 #include "region/process/admin/admin.h"
+#include "region/store/keyspace.h"
 #include "region/table/lag_rule.h"
 #include "replicator/schedule.h"
 
-enum { BODY_MAX = 256 * 1024, WRITES_MAX = 512 };
+enum { BODY_MAX = 256 * 1024, EARLY_BODY_MAX = 16 * 1024 * 1024, WRITES_MAX = 512 };
+
+static const char LIST_EXPECTED[] = "expected a JSON object with up to 512 `writes`, each with "
+                                    "`table`, `partition`, `origin`, `epoch` and `number`";
 
 struct named_write {
     char table[TABLE_NAME_MAX + 1];
@@ -26,6 +32,7 @@ struct write_list {
     struct exchange *exchange;
     bool later;
     uint32_t count;
+    uint64_t early_id; /* the REGION_EARLY to wait for; 0: none */
     struct named_write at[];
 };
 
@@ -46,9 +53,8 @@ static bool read_write(json_t *json, struct named_write *ret)
 }
 
 /* The caller frees the list. NULL: the body is malformed. */
-static struct write_list *read_list(struct exchange *exchange)
+static struct write_list *read_list(struct exchange *exchange, struct bytes body)
 {
-    struct bytes body = exchange_request(exchange)->body;
     json_t *root = json_loadb((const char *)body.at, body.len, JSON_REJECT_DUPLICATES, NULL);
     json_t *writes = NULL;
     int later = false;
@@ -56,7 +62,7 @@ static struct write_list *read_list(struct exchange *exchange)
                 json_is_array(writes) && json_array_size(writes) <= WRITES_MAX;
     uint32_t count = good ? (uint32_t)json_array_size(writes) : 0;
     struct write_list *list = xmalloc(sizeof(*list) + count * sizeof(list->at[0]));
-    *list = (struct write_list){exchange, later != 0, count};
+    *list = (struct write_list){exchange, later != 0, count, 0};
     for (uint32_t i = 0; good && i < count; i++)
         good = read_write(json_array_get(writes, i), &list->at[i]);
     json_decref(root);
@@ -150,6 +156,44 @@ void admin_put_lag(struct admin *admin, struct exchange *exchange)
     admin_respond(exchange, 200, "application/json", &body);
 }
 
+/* ---- Writes ahead of their log ---- */
+
+/* Appends a length-prefixed row for each write. It is empty if this Region's log lacks it. */
+static struct admin_refusal write_rows(const struct admin *admin, struct store *store,
+                                       const struct http_request *request, struct buf *to)
+{
+    struct buf key cleanup(buf_deinit) = {0};
+    struct write_list *list = read_list(NULL, request->body);
+    if (!list)
+        return (struct admin_refusal){400, LIST_EXPECTED};
+    for (const struct named_write *write = list->at; write < list->at + list->count; write++) {
+        const struct table *table =
+            region_table_find(driver_core(admin->driver), bytes_text(write->table));
+        const struct store_read read = {.begin =
+                                            keyspace_log(&key, table ? table->number : 0,
+                                                         write->partition, write->version.seq)};
+        struct store_rows rows;
+        bool found = table && write->version.origin == table->region && to->len < EARLY_BODY_MAX &&
+                     store->ops->read(store, &read, &rows) == STORE_OK && rows.count > 0;
+        buf_append_prefixed(to, found ? rows.at->value : BYTES_NONE);
+    }
+    free(list);
+    return (struct admin_refusal){0};
+}
+
+/* Passes the rows to the core, and returns a list that waits for them. */
+static struct write_list *push_early(struct admin *admin, struct exchange *exchange)
+{
+    struct write_list *list = xmalloc(sizeof(*list));
+    *list = (struct write_list){exchange, .early_id = ++admin->waits.early_id};
+    driver_push(admin->driver,
+                &(struct region_input){.kind = REGION_EARLY,
+                                       .id = list->early_id,
+                                       .bytes = exchange_request(exchange)->body},
+                0);
+    return list;
+}
+
 /* ---- Waits ---- */
 
 static bool is_due(const struct region *core, const struct write_list *list)
@@ -160,7 +204,7 @@ static bool is_due(const struct region *core, const struct write_list *list)
             replication_is_due(table, write->partition, write->version))
             return true;
     }
-    return false;
+    return list->early_id > 0 && !replication_has_early(core, list->early_id);
 }
 
 void admin_replication_after_round(struct admin *admin)
@@ -191,21 +235,26 @@ void admin_replication_abort(struct admin *admin)
 bool admin_handle_replication(struct admin *admin, struct exchange *exchange, struct bytes path)
 {
     const struct http_request *request = exchange_request(exchange);
-    bool waits = bytes_is(path, "/tidemark/replication-wait");
+    bool early = bytes_is(path, "/tidemark/replication-early");
+    bool reads = bytes_is(path, "/tidemark/replication-rows");
+    bool waits = early || bytes_is(path, "/tidemark/replication-wait");
     if (!bytes_is(request->method, "PUT") ||
-        (!waits && !bytes_is(path, "/tidemark/replication-hold")))
+        (!waits && !reads && !bytes_is(path, "/tidemark/replication-hold")))
         return false;
-    if (!admin_guard(exchange, BODY_MAX))
+    if (!admin_guard(exchange, early ? EARLY_BODY_MAX : BODY_MAX))
         return true;
+    if (reads) {
+        admin_page_begin(admin, exchange, write_rows);
+        return true;
+    }
     if (waits && admin->waits.count == ADMIN_WAITS_MAX) {
         admin_respond_error(exchange, 503, "too many requests are waiting for writes");
         return true;
     }
-    struct write_list *list = read_list(exchange);
+    struct write_list *list =
+        early ? push_early(admin, exchange) : read_list(exchange, request->body);
     if (!list)
-        admin_respond_error(exchange, 400,
-                            "expected a JSON object with up to 512 `writes`, each with `table`, "
-                            "`partition`, `origin`, `epoch` and `number`");
+        admin_respond_error(exchange, 400, LIST_EXPECTED);
     else if (waits)
         admin->waits.at[admin->waits.count++] = list;
     else

@@ -46,10 +46,10 @@ class StruckCalls(ClusterTest):
         return sorted(item["pk"]["S"] for item in self.client(region).scan(table))
 
     @contextlib.contextmanager
-    def replay(self, story, end="failed"):
+    def replay(self, story, end="failed", **options):
         """The block is the only run of a search. Afterwards the value has the search's report."""
         report = {}
-        self.helper.request("POST", "/v1/explore", {"replay": story, "restarts": True})
+        self.helper.request("POST", "/v1/explore", {"replay": story, "restarts": True, **options})
         try:
             self.assertEqual(self.helper.request("POST", "/v1/explore/next")["story"], story)
             self.cluster.clients.__dict__.clear()

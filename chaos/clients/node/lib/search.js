@@ -110,7 +110,7 @@ class Search {
    * @param {api.ExploreOptions} options
    */
   constructor({ call, afterReset, endpoint }, test, options) {
-    const { faults, check, depth, runs, timeMs, replay, out, accept, strict, ...rest } = options;
+    const { faults, check, depth, runs, timeMs, lagMs, replay, out, accept, strict, ...rest } = options;
     refuseUnknown(rest);
     if (typeof test !== 'function') throw new TidemarkError('The test is not a function.');
     if (check !== undefined && typeof check !== 'function') throw new TidemarkError('The check is not a function.');
@@ -121,7 +121,8 @@ class Search {
     this.#check = check;
     [this.#out] = pathsOf('out', out ?? []);
     this.#body = {
-      faults: faults === undefined ? faults : [faults].flat(), depth, runs, time_ms: timeMs, replay, strict,
+      faults: faults === undefined ? faults : [faults].flat(), depth, runs, time_ms: timeMs, lag_ms: lagMs,
+      replay, strict,
       accept: accept === undefined ? accept : readAccepted(pathsOf('accept', accept)[0]), test: testName(),
     };
   }

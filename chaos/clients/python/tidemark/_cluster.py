@@ -180,7 +180,7 @@ class Cluster:
     def explore(self, test: Callable[[], object], *, faults: Iterable[str] | None = None,
                 check: Callable[[], object] | None = None, depth: int | None = None, runs: int | None = None,
                 time_ms: int | None = None, replay: str | None = None, out: StrPath | None = None,
-                accept: StrPath | None = None, strict: bool | None = None) -> Json | None:
+                accept: StrPath | None = None, strict: bool | None = None, lag_ms: int | None = None) -> Json | None:
         """Runs the test again and again, with a fault at all of its calls or at one, and gives the report.
 
         Each run begins with the data that the cluster has now. `check` runs after it, when all Regions are back and
@@ -203,7 +203,7 @@ class Cluster:
                 run.attempt(partial(run_check, check), "check_failed")
 
         search = Search(self, faults=faults, depth=depth, runs=runs, time_ms=time_ms, replay=replay, out=out,
-                        accept=accept, strict=strict)
+                        accept=accept, strict=strict, lag_ms=lag_ms)
         return search.conclude(search.run(play))
 
     @contextmanager

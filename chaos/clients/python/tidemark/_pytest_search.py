@@ -21,7 +21,7 @@ from ._error import TidemarkError
 from ._search import ROUTE, Run, Search, is_exit, run_check
 
 MARKER = "tidemark_explore"
-OPTIONS = "faults", "check", "depth", "runs", "time_ms", "replay", "out", "accept", "strict"
+OPTIONS = "faults", "check", "depth", "runs", "time_ms", "replay", "out", "accept", "strict", "lag_ms"
 FOLDER_NAME_MAX = 100
 
 

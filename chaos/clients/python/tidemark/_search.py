@@ -172,11 +172,11 @@ class Search:
     def __init__(self, cluster: Cluster, *, faults: Iterable[str] | None = None, depth: int | None = None,
                  runs: int | None = None, time_ms: int | None = None, replay: str | None = None,
                  out: StrPath | None = None, accept: StrPath | None = None, strict: bool | None = None,
-                 test: str | None = None) -> None:
+                 lag_ms: int | None = None, test: str | None = None) -> None:
         self._cluster, self._out = cluster, None if out is None else Path(out).absolute()
         self._body = given(faults=None if faults is None else list_of(faults), depth=depth, runs=runs, time_ms=time_ms,
                            replay=replay, accept=None if accept is None else _read_accepted(accept), strict=strict,
-                           test=test or _present_test())
+                           lag_ms=lag_ms, test=test or _present_test())
         self._ending: str | None = None  # why the search ends before the planner does
         self._skipped_run: int | None = None
         self.cause: BaseException | None = None  # the error that tells most about the verdict

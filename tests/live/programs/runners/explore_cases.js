@@ -37,6 +37,13 @@ module.exports = ({ test, expect, beforeAll, beforeEach, afterAll }) => {
   test('hazard', () => cluster.explore(add), LONG);
   test('budget', () => cluster.explore(twin, { runs: 4 }), LONG);
 
+  test('a late write', async () => {
+    const europe = impatient('eu-west-1');
+    const readThere = async () => expect(await set().then(() => points(europe))).toBe('3');
+    const error = await failure(readThere, { faults: ['lag'], lagMs: 5000 });
+    expect(error.message).toMatch(/It took 5.*in eu-west-1 missed it/);
+  }, LONG);
+
   test('twin', async () => {
     await db.putItem({ TableName, Item: { id: { S: 'before' } } });
     const ids = async () => (await db.scan({ TableName, ConsistentRead: true })).Items.map(({ id }) => id.S);

@@ -42,6 +42,15 @@ class SearchTest {
   }
 
   @Test
+  void findsLateWrite() {
+    var found = fails("missed it", () -> tidemark.explore(o -> o.faults("lag").lag(Duration.ofSeconds(5)), () -> {
+      add(db, "a");
+      assertEquals(1, count(tidemark.client(EUROPE), "a"));
+    }));
+    assertTrue(found.getMessage().contains("It took 5"), found.getMessage());
+  }
+
+  @Test
   void findsReplaysAndAcceptsBug(@TempDir Path out) throws IOException {
     var found = fails("but was: <2>", () -> tidemark.explore(o -> o.faults("lost-answer").out(out), this::addOnce));
     assertTrue(found.getCause().getMessage().contains("but was: <2>"));

@@ -40,6 +40,11 @@ public final class SearchOptions {
     return set("time_ms", limit.toMillis());
   }
 
+  /** Sets how late a write is in the group {@code replication}, up to 5 s. */
+  public SearchOptions lag(Duration lag) {
+    return set("lag_ms", lag.toMillis());
+  }
+
   /** Runs only this story, which a finding has named. */
   public SearchOptions replay(String story) {
     return set("replay", story);

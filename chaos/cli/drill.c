@@ -90,6 +90,8 @@ static const struct option_row options[] = {
     {"both-wrote", "TIME", "The time of writes in two Regions at once", THRESHOLD},
     {"judge", "TABLE", "Apply --routed, --rpo, --at-risk, --missing and --failover to this table "
      "alone; repeatable", MEMBER(plan.tables)},
+    {"only-table", "TABLE", "Leave all other tables, such as those of leases, out of the verdict; "
+     "repeatable", MEMBER(plan.only_tables)},
     {"no-failover", "TABLE", "The program, or this table, waits for the Region on purpose; "
      "repeatable", .take = take_no_failover, .optional = true},
     {.help = "The run:", .group = 5},
@@ -99,7 +101,8 @@ static const struct option_row options[] = {
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
     {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
      MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's', .abbreviations = {"se"}},
-    {"out", "DIR", "Write the reports here (default: runs/drill/TIME)", MEMBER(out), .letter = 'o'},
+    {"out", "DIR", "Write the reports here (default: runs/drill/TIME)", MEMBER(out), .letter = 'o',
+     .abbreviations = {"o"}},
     {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
     {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
     {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
@@ -152,6 +155,9 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
     json_each(table, plan->tables)
         if (!table_name_allowed(json_string_value(table)))
             return text_fail(error, "--judge: expected " TABLE_NAME_EXPECTED);
+    json_each(table, plan->only_tables)
+        if (!table_name_allowed(json_string_value(table)))
+            return text_fail(error, "--only-table: expected " TABLE_NAME_EXPECTED);
     return check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
            check_time("after", plan->after, error) &&
            thresholds_read(arguments->thresholds, &plan->thresholds, error);
@@ -396,6 +402,7 @@ int drill_command(int argc, char **argv)
     json_decref(arguments.plan.tables);
     json_decref(arguments.thresholds);
     json_decref(arguments.plan.no_failover_tables);
+    json_decref(arguments.plan.only_tables);
     json_decref(arguments.services);
     free(arguments.routing);
     free(arguments.allowed_ports);

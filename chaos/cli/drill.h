@@ -18,6 +18,7 @@ struct drill_plan {
     bool disk;
     bool no_failover;           /* of any table */
     json_t *no_failover_tables; /* may be NULL */
+    json_t *only_tables;        /* of `workload.tables`; may be NULL */
     bool of_home;               /* a rule makes the Region a home; else there is a service */
     const char *before, *down, *after;
     uint64_t seed;

@@ -92,8 +92,8 @@ void drill_write_scenario(const struct drill_plan *plan, const struct config *co
     if (homes != NULL)
         put(",\n  \"homes\": ", json_incref(homes), to);
     put(",\n  \"workload\": ",
-        json_pack("{s:O, s:s*, s:O*}", "exec", plan->program, "units", plan->units, "no_failover",
-                  plan->no_failover_tables),
+        json_pack("{s:O, s:s*, s:O*, s:O*}", "exec", plan->program, "units", plan->units,
+                  "no_failover", plan->no_failover_tables, "tables", plan->only_tables),
         to);
     put(",\n  \"phases\": [\n    ",
         json_pack("{s:s, s:{s:o, s:s}}", "name", "start", "until",

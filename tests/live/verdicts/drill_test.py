@@ -267,6 +267,7 @@ put("CUST#eu-1", "us")""")
         self.assertIn("homes can't be simulated", self.tidemark(2, "sim", "--scenario", "s.yaml"))
         for text, words in (("expected tidemark drill", ["true"]), ("not UTF-8", ["--", b"\xff"]),
                             ("--for: expected a time", ["--for", "5", "--", "true"]),
+                            ("--only-table: expected", ["--only-table=", "--", "true"]),
                             ("--no-failover: expected", ["--no-failover=", "--", "true"]),
                             ("--lose: expected one of", ["--lose", "mars", "--", "true"])):
             self.assertIn(text, self.tidemark(2, *DRILL, *words))

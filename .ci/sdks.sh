@@ -65,6 +65,8 @@ install_sdks() {
     provide java jars docs/examples/sdks/pom.xml
     provide older-java older_jars docs/examples/sdks/pom.xml
     provide java-v1 jars tests/live/programs/old_sdks/pom.xml
+    provide spring jars docs/examples/spring/pom.xml
+    provide kcl jars docs/examples/kcl/pom.xml
     provide boto3 venv tests/live/programs/python/boto3.txt
     provide aioboto3 venv tests/live/programs/python/aioboto3.txt
     provide moto venv tests/live/programs/python/moto.txt

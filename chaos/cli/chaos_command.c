@@ -113,7 +113,7 @@ static const struct option_row options[] = {
      MEMBER(runs_max), .high = UINT32_MAX, .initial = RUNS_KEPT_DEFAULT},
     {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
     {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
-    {"quiet", NULL, "Print nothing but the verdict", MEMBER(quiet), .letter = 'q'},
+    {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
     {.help = "For import:", .group = GROUP_IMPORT},
     {"regions", "A,B,C", "The cluster's Regions (default: us-east-1,eu-west-1,ap-northeast-1)",
      .take = take_regions, .letter = 'r'},
@@ -181,7 +181,7 @@ static int check_one(const struct arguments *arguments, const char *name)
     bool good = load(arguments, name, true, &scenario, &text, &error) &&
                 run_check_tables(&scenario, &error);
     if (good)
-        printf("%s: %s, %u phase%s, %u expectation%s\n", name, scenario.name, scenario.phase_count,
+        printf("%s: %s, %u phase%s, %u threshold%s\n", name, scenario.name, scenario.phase_count,
                plural(scenario.phase_count), scenario.expect.count, plural(scenario.expect.count));
     else
         terminal_print_lines(buf_view(&error));
@@ -270,7 +270,6 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
         .directory = directory,
         .keep_data = arguments->keep_data,
         .quiet = arguments->quiet,
-        .brief = arguments->quiet,
         .publish = {arguments->publish.title, alone ? arguments->publish.markdown : NULL},
         .observe = alone ? NULL : repeat_add,
         .context = repeat};

@@ -308,6 +308,9 @@ static void take_help(int argc, char **argv, int at)
 static int refuse_unknown(const char *word)
 {
     struct buf names cleanup(buf_deinit) = {0};
+    if (strcmp(word, "lost") == 0) /* the name of the route, the file and the helpers' method */
+        return terminal_refuse("there is no command 'lost': `tidemark rpo` lists the lost, "
+                               "stranded and overwritten writes");
     buf_append_text(&names, "one of ");
     for (const struct command *row = command_table; row->form != NULL; row++)
         if (row == find_name(form_word(row, 0)))

@@ -387,26 +387,26 @@ const struct command command_table[] = {
 
     {"report", "tell the faults, outages and missing writes",
      "Judges the running cluster: its faults, what clients noticed, and the missing writes.\v"
-     "Without an expectation, missing writes do not change the exit code.\n\n"
-     "Exit code: 0 done, 1 over a limit on writes, 2 not understood or no cluster, 3 nothing to "
-     "judge by, or an expectation cannot be judged, 4 over a limit of time.",
+     "Without a threshold, missing writes do not change the exit code.\n\n"
+     "Exit code: 0 done, 1 a threshold on writes is broken, 2 not understood or no cluster, 3 "
+     "nothing to judge by, or a threshold cannot be judged, 4 a threshold on time is broken.",
      OPTIONS({"rpo", "N|TIME", "Expect at most N lost writes, or none older than TIME",
               THRESHOLD},
              {"at-risk", "N|TIME", "Expect at most N unreplicated writes at any moment before an "
               "outage, or none older than TIME", THRESHOLD},
              {"missing", "N", "Expect at most N acknowledged writes that are lost or overwritten",
               THRESHOLD},
-             {"failover", "TIME", "Expect no longer wait for a successful write",
+             {"failover", "TIME", "Expect at most this wait for a successful write",
               THRESHOLD},
-             {"error-span", "TIME", "Expect no longer time from the first error to the last",
+             {"error-span", "TIME", "Expect at most this time from the first error to the last",
               THRESHOLD},
              {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
              {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
              {"unretried", "N", "Expect at most so many failed writes without a retry",
               THRESHOLD},
-             {"user-outage", "TIME", "Expect no longer time of errors for the service's users",
+             {"user-outage", "TIME", "Expect at most this time of errors for the service's users",
               THRESHOLD, .abbreviations = {"u"}},
-             {"both-wrote", "TIME", "Expect no longer time of writes in two Regions at once",
+             {"both-wrote", "TIME", "Expect at most this time of writes in two Regions at once",
               THRESHOLD},
              {"strays", "N", "Expect at most N writes outside a home Region that serves",
               THRESHOLD},
@@ -429,7 +429,7 @@ const struct command command_table[] = {
              {"bad", NULL, "Only the requests that are bad, or have a bad item", MEMBER(bad)}),
      GET("/v1/journal"), .run = journal_command},
 
-    {"rpo", "tell what a Region's loss would cost, or has cost",
+    {"rpo", "list the lost writes, and those at risk now",
      "Tells what the loss of each Region would cost now, and which acknowledged writes are "
      "lost or overwritten.\v"
      "Exit code: 0 no write is lost or in one Region only, 1 some are, or a table is\n"

@@ -53,7 +53,7 @@ static void put_write(json_t *write, struct buf *to)
                render_instant(write, "at_ms").text, text(write, "region"), text(write, "operation"),
                hidden_delete ? " (delete)" : "");
     put_reference(", replaced", json_object_get(write, "replaced"), to);
-    put_reference(", lost to", json_object_get(write, "lost_to"), to);
+    put_reference(", overwritten by", json_object_get(write, "lost_to"), to);
     buf_printf(to, "\n       %s\n", text(write, "text"));
     if (json_is_object(json_object_get(write, "item")))
         put_value("       wrote ", json_object_get(write, "item"), to);

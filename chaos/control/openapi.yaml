@@ -172,7 +172,7 @@ routes:
       503: As for `/v1/lost`.
 
   GET /v1/live-report:
-    description: Each parameter `max_KEY` is a limit of `tidemark report`, on the measurement KEY. Its value is a whole
+    description: Each parameter `max_KEY` is a threshold of `tidemark report`, on the measurement KEY. It is a whole
       number, or a time such as `5s`. Repeat a threshold or `table` to apply each. The answer has a note for each
       threshold. A broken one changes its `exit_code`, and without `assert` the status is still 200.
     parameters:
@@ -204,7 +204,7 @@ routes:
     errors:
       409: As for `/v1/lost`.
       503: As for `/v1/lost`.
-    fails: A limit is broken or unknown. Without a limit, or with `format=html`, the status is 400.
+    fails: A threshold is broken or unknown. Without a threshold, or with `format=html`, the status is 400.
 
   GET /v1/journal:
     description: The answer is a page of about 4 MiB. All pages show the journal as it was at the first call.
@@ -2678,8 +2678,8 @@ components:
         code: {type: string, description: "The kind of fact, such as `no_retry`. Later releases may add codes."}
         label:
           type: string
-          description: The word before the text, such as `Errors`. It is the time in the timeline, and the limit itself
-            in a limit's note. It may be empty.
+          description: The word before the text, such as `Errors`. It is the time in the timeline, and the threshold
+            itself in a threshold's note. It may be empty.
         text: {type: string, description: "The fact in words. It may have a user's text, such as a key."}
         advice: {type: string, description: What to do. Absent if there is nothing to do.}
         tone:
@@ -2697,11 +2697,11 @@ components:
         about:
           type: array
           items: {type: string}
-          description: The keys of the measurements that it limits, or whose range or unknown value it explains. Absent
+          description: The keys of the measurements that it judges, or whose range or unknown value it explains. Absent
             if there are none.
         caveat: {type: boolean, description: "True of a warning that keeps a pass from being green, and otherwise absent."}
         at_ns: {type: integer, description: "The time of an event, in nanoseconds since the judged time began."}
-        result: {$ref: "#/components/schemas/Result", description: "Of a limit, the result that it alone would give."}
+        result: {$ref: "#/components/schemas/Result", description: "The result that a threshold alone would give."}
         listed: {type: boolean, const: true, description: Present if it only sums up writes that `/v1/lost` lists.}
       additionalProperties: true
 
@@ -2766,7 +2766,7 @@ components:
               result:
                 type: [string, "null"]
                 enum: [pass, wrong, slow, unknown, null]
-                description: The result of the limits that concern this table. It is null if there are none.
+                description: The result of the thresholds that concern this table. It is null if there are none.
               writes: {type: integer, description: Its acknowledged writes.}
               figures: {type: object, additionalProperties: true, description: As `figures` above.}
               bounds: {type: object, additionalProperties: true, description: As `bounds` above.}
@@ -2831,7 +2831,7 @@ components:
         regions:
           type: object
           additionalProperties: {type: object, additionalProperties: {$ref: "#/components/schemas/Measurement"}}
-          description: For each Region, the measurements for which an expectation can name a Region.
+          description: For each Region, the measurements for which a threshold can name a Region.
 
     FiguresOfHomes:
       description: The writes of each class in a run.
@@ -2852,7 +2852,7 @@ components:
           unknown: {type: string, description: "In place of `value`, the text to fail with."}
 
     LiveReport:
-      description: The output of `tidemark report --json`. A lost write changes `result` only through a limit. If
+      description: The output of `tidemark report --json`. A lost write changes `result` only through a threshold. If
         `complete` is false, `result` is never `pass`, and a measurement of missing writes is null, not 0.
       allOf: [$ref: "#/components/schemas/Figures", $ref: "#/components/schemas/Judged"]
       type: object

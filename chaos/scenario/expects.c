@@ -116,7 +116,7 @@ static void refuse_limit(struct reader *reader, const struct node *node,
         [METRIC_UNIT_BYTES] = "0 or \"<=64KiB\"",
         [METRIC_UNIT_BOOL] = "true or false",
     };
-    reader_fail(reader, node, "'%.64s' is no expectation for %s: expected such as %s",
+    reader_fail(reader, node, "'%.64s' is no threshold for %s: expected such as %s",
                 node->kind == NODE_SCALAR ? node->text : "", scenario_metric_name(metric),
                 examples[scenario_metric_info(metric)->unit]);
 }
@@ -169,7 +169,7 @@ static void read_comparison(struct reader *reader, const struct node *node,
         reader_fail(reader, node, "no time is ever exactly that: write \"<=%.*s\"", (int)text.len,
                     (const char *)text.at);
     } else if (to->list->count == SCENARIO_EXPECTS_MAX) {
-        reader_fail(reader, node, "more than %d expectations", SCENARIO_EXPECTS_MAX);
+        reader_fail(reader, node, "more than %d thresholds", SCENARIO_EXPECTS_MAX);
     } else {
         set_text(reader, to->key, node, &expect);
         to->list->at[to->list->count++] = expect;
@@ -237,7 +237,7 @@ static void read_selected(struct reader *reader, const struct node *node,
 static void read_by_table(struct reader *reader, const struct node *node, struct destination *to)
 {
     if (node->count == 0)
-        reader_fail(reader, node, "there is no expectation in it: expected one for each table");
+        reader_fail(reader, node, "there is no threshold in it: expected one for each table");
     for (const struct node *at = node->first; at != NULL; at = at->next) {
         to->base.table = bytes_copy_text(reader->arena, bytes_text(at->key));
         if (table_name_allowed(at->key))
@@ -276,12 +276,12 @@ static void read_metric(struct reader *reader, const struct node *node, struct d
         return;
     }
     if (!scenario_metric_info(metric)->by_region) {
-        reader_fail(reader, node, "%s is one measurement of the whole run: give it one expectation",
+        reader_fail(reader, node, "%s is one measurement of the whole run: give it one threshold",
                     node->key);
         return;
     }
     if (node->count == 0)
-        reader_fail(reader, node, "there is no expectation in it: expected such as {%s: \"<=5s\"}",
+        reader_fail(reader, node, "there is no threshold in it: expected such as {%s: \"<=5s\"}",
                     reader->scenario->cluster.region[0].name);
     for (const struct node *at = node->first; at != NULL; at = at->next)
         read_selected(reader, at, to);

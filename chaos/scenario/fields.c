@@ -36,7 +36,7 @@ const struct field_type_info field_types[] = {
                      {"string", "number"},
                      "^[0-9.]+%?$",
                      .read_real = value_share},
-    [FIELD_PERCENT] = {"a number of hundredths from 0 to 100, such as 25 or 25%",
+    [FIELD_PERCENT] = {"a percentage from 0 to 100, such as 25 or 25%",
                        {"string", "number"},
                        "^[0-9.]+%?$",
                        .read_real = value_percent},

@@ -147,7 +147,7 @@ static const char *never_known(const struct reader *reader, const struct scenari
     if (scenario_metric_is_of_homes(expect->metric) && expect->class > SCENARIO_CLASS_WRITE)
         return "only writes are judged by their home Region";
     if (expect->table != NULL && expect->metric != METRIC_ROUTED && workload->kind != SCENARIO_EXEC)
-        return "only a program (`kind: exec`) has figures for each table: give it one expectation";
+        return "only a program (`kind: exec`) has figures for each table: give it one threshold";
     if (expect->table != NULL && expect->metric == METRIC_FAILOVER &&
         reader->scenario->service.regions != 0)
         return "the failover time of a service is that of its users, and of no table";

@@ -140,10 +140,11 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
         const char *noun, *fate;
     } perhaps[] = {{counts->perhaps_twice, "more change", "twice"},
                    {counts->perhaps_lost, "more change", "that no running Region has"},
-                   {counts->perhaps_handled, "change", "counted as not handled"}};
+                   {counts->perhaps_handled, "change", "more than is counted here"}};
     for (size_t i = 0; i < array_len(perhaps); i++)
         if (perhaps[i].count > 0)
-            buf_printf(to, " With the calls that broke off, it may have handled %s %s.",
+            buf_printf(to,
+                       " Some invocations ended without a result, so it may have handled %s %s.",
                        text_counted(perhaps[i].count, perhaps[i].noun).text, perhaps[i].fate);
     if (counts->stranded > 0)
         buf_printf(to,

@@ -373,7 +373,7 @@ export interface Note {
   tone: 'plain' | 'good' | 'warning' | 'bad';
   part: 'headline' | 'timeline' | 'figures' | 'limits' | 'verdict';
   topics: string[];
-  /** The measurements that it limits, or whose range or unknown value it explains. */
+  /** The measurements that it judges, or whose range or unknown value it explains. */
   about?: string[];
   [argument: string]: unknown;
 }

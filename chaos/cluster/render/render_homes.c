@@ -231,7 +231,7 @@ void render_stray_write(json_t *stray, struct buf *to)
     buf_printf(to, "  home %s, %s in %s%s", text(stray, "home"), text(stray, "outcome"),
                text(stray, "region"), json_get_flag(stray, "split") ? ", split transaction" : "");
     if (json_is_string(lost_to))
-        buf_printf(to, ", lost to %s", json_string_value(lost_to));
+        buf_printf(to, ", overwritten by %s", json_string_value(lost_to));
     put_changes(stray, to);
 }
 

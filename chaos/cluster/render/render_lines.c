@@ -38,7 +38,7 @@ void render_value(json_t *value, const char *none, bool brief, struct buf *to)
 
 static void render_side(const char *name, json_t *side, bool brief, struct buf *to)
 {
-    buf_printf(to, "  %-6s  %s  %s  ", name, text(side, "region"), text(side, "version"));
+    buf_printf(to, "  %-11s  %s  %s  ", name, text(side, "region"), text(side, "version"));
     bool expired = json_get_flag(side, "expired");
     render_value(json_object_get(side, "item"), expired ? "(deleted by TTL)" : "(deleted)", brief,
                  to);
@@ -79,10 +79,10 @@ static void render_losses(json_t *conflicts, bool brief, struct buf *to)
                        ? "; the overwritten write may not be missing"
                        : "");
         render_reason("kept", json_object_get(loss, "winner"), to);
-        render_reason("lost", json_object_get(loss, "loser"), to);
+        render_reason("overwritten", json_object_get(loss, "loser"), to);
         buf_append_u8(to, '\n');
         render_side("kept", json_object_get(loss, "winner"), brief, to);
-        render_side("lost", json_object_get(loss, "loser"), brief, to);
+        render_side("overwritten", json_object_get(loss, "loser"), brief, to);
     }
 }
 

@@ -188,8 +188,8 @@ static void on_start_timer(uv_timer_t *timer)
     } else if (ns / STACKS_MS_NS >= TELL_FIRST_MS &&
                (stack->told_ns == 0 || (ns - stack->told_ns) / STACKS_MS_NS >= TELL_AGAIN_MS)) {
         char *text cleanup(text_release) =
-            text_new("the service in %s has not answered at %s after %.0f s%s", stack->region->name,
-                     stack->address, (double)ns / 1e9, hint);
+            text_new("waiting for the service in %s to start at %s (%.0f s of %g s)",
+                     stack->region->name, stack->address, (double)ns / 1e9, (double)limit_ns / 1e9);
         stack->told_ns = ns;
         stack_tell(stack, text);
     }

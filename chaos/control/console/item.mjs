@@ -64,7 +64,7 @@ function writeCard(write, key) {
   const tone = write.findings.length ? "bad" : TONES[write.fate] ?? "warn";
   return card(write.stray && tone === "good" ? "warn" : tone,
     `#${write.number} ${write.operation}${write.deletes && write.operation !== "DeleteItem" ? " (delete)" : ""}`,
-    refer("replaced", write.replaced) + refer("lost to", write.lost_to),
+    refer("replaced", write.replaced) + refer("overwritten by", write.lost_to),
     make("p", {}, write.text), attributesOf(write.item, key),
     write.trace ? make("p", {}, "trace ", make("code", {}, write.trace)) : "");
 }

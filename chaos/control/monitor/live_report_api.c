@@ -191,7 +191,8 @@ static bool read_limits(struct control_request *request, enum scenario_metric me
     for (size_t i = 0; (value = query_at(request, key.text, i)).at != NULL; i++) {
         if (info->option == NULL || scenario_metric_is_stranded(metric) ||
             (scenario_metric_is_of_homes(metric) && metric != METRIC_STRAYS))
-            return control_refuse(request, 400, "max_%s: only a scenario can limit it", info->name);
+            return control_refuse(request, 400, "max_%s: only a scenario can set this threshold",
+                                  info->name);
         if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))
             return control_refuse(request, 400, "max_%s: expected %s", info->name,
                                   is_time ? "a time such as 5s or 500ms" : "a whole number");
@@ -231,9 +232,9 @@ static bool read_format(struct control_request *request, struct live_report_job 
     static const char *const limits[] = {"rpo", "missing", "failover"}; /* of `tidemark report` */
     for (size_t i = 0; i < array_len(limits); i++)
         if (control_query(request, limits[i]).at != NULL)
-            return control_refuse(request, 400,
-                                  "%s: this route takes limits as max_KEY, such as max_missing=0",
-                                  limits[i]);
+            return control_refuse(
+                request, 400, "%s: this route takes thresholds as max_KEY, such as max_missing=0",
+                limits[i]);
     if (!read_tables(request, job))
         return false;
     for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)

@@ -39,10 +39,10 @@ static void put_span(const struct spread_figure *figure, enum scenario_metric me
             text_counted(exact->unknown, "run").text);
 }
 
-/* Appends "missed in 2 runs, met in 1 run". */
+/* Appends "broken in 2 runs, met in 1 run". */
 static void put_results(const uint64_t results[OUTCOME_SLOW + 1], struct buf *to)
 {
-    static const char *const words[] = {"missed", "unknown", "met"};
+    static const char *const words[] = {"broken", "unknown", "met"};
     const uint64_t runs[] = {results[OUTCOME_WRONG] + results[OUTCOME_SLOW],
                              results[OUTCOME_UNKNOWN], results[OUTCOME_PASS]};
     for (size_t i = 0; i < array_len(words); i++)

@@ -4,7 +4,7 @@
 # server is slow at that moment, so the old owner cannot learn from it in time that it was replaced.
 # It needs PostgreSQL's server programs on this machine.
 # What to look for: the events "takeover", about ten seconds into the freeze, and "fenced", at its end.
-# The check "owners" counts both. The expectation for first_success is shorter than the freeze, so only
+# The check "owners" counts both. The threshold for first_success is shorter than the freeze, so only
 # the spare can keep it.
 name: store-two-owners
 about: A frozen Region is replaced by its spare and wakes up; the old owner answers nothing and changes no row

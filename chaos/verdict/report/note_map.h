@@ -14,7 +14,7 @@
  *     `words`      taken as they stand
  *
  * A note does not apply if its first argument is empty, unless that argument is optional or the
- * note is a headline or a limit. A comma or a full stop before a full stop is dropped. */
+ * note is a headline or a threshold. A comma or a full stop before a full stop is dropped. */
 
 /* clang-format off */
 
@@ -31,36 +31,38 @@ NOTE(OVERWRITTEN, HEADLINE, "Overwritten", "{total}{-count}")
 /* ---- What its figures leave out ---- */
 
 NOTE(DID_NOT_FAIL_OVER, REMARK, "", "Did not fail over: the wait ended when {region} was back.")
-NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] in no serving Region, and count[s|] as lost "
-     "until [its|their] Region comes back.", "End the fault, and ask again.")
+NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] stranded, and count[s|] as lost until "
+     "[its|their] Region comes back.", "End the fault, and ask again.")
 NOTE(WERE_STRANDED, REMARK, "", "{count} write[ was|s were] stranded in a Region while it was "
      "down. Without its return, the RPO would have been {rpo}.")
-NOTE(UNREADABLE, REMARK, "", "{count} write[ is|s are] in no replica that serves, and "
-     "count[s|] as lost.")
-NOTE(PENDING, REMARK, "", "{count} write[|s] will be overwritten, and [is|are] counted already.")
+NOTE(UNREADABLE, REMARK, "",
+     "{count} write[ is|s are] stranded in a replica that cannot be read, and count[s|] as lost.")
+NOTE(PENDING, REMARK, "",
+     "The count includes {count} write[|s] that will be overwritten once replication catches up.")
 NOTE(LOST_UNLISTED, REMARK, "", "{count} lost write[ is|s are] counted but not listed, because the "
      "journal no longer has [it|them].")
 NOTE(TABLE_LOST, REMARK, "", "Table {table} was only in {regions}, and is lost with its items.")
 NOTE(TABLE_PART_LOST, REMARK, "",
      "Table {table} in {regions} is lost. The part that was split from it remains in {others}.")
 NOTE(TABLE_STRANDED, REMARK, "",
-     "Table {table} is only in {holders}<, but for a part that was split off in {others}>.")
+     "Table {table} is only in {holders}.< The part that was split from it remains in {others}.>")
 NOTE(MORE_TABLES, REMARK, "", "No Region serves {count} further table[|s].")
 NOTE(FORCED_OUT, REMARK, "", "Table {table} in {regions}< comes from a replica that{-regrown}> was "
      "forced out of its global table<, and lacks at least {count} write[|s] of {others}>.")
 NOTE(RESURRECTED, REMARK, "", "{count} deleted item[|s] came back.")
-NOTE(TORN, REMARK, "", "{count} transaction[ was|s were] torn.")
-NOTE(GRANTED_TWICE, REMARK, "",
-     "{count} item[|s] took two conditional writes that had not seen each other.")
+NOTE(TORN, REMARK, "",
+     "{count} transaction[ was|s were] torn: only some of [its|their] writes were kept.")
+NOTE(GRANTED_TWICE, REMARK, "", "Optimistic locking did not protect {count} item[|s]: two "
+     "conflicting conditional writes both succeeded.")
 NOTE(ONLY_UNTIL, REMARK, "", "Only the requests until {ago} ago were judged<, over {duration}>. "
-     "Their writes count as missing also if a later fault took them.")
+     "Their writes count even if they were lost or overwritten later.")
 NOTE(ONLY_RECENT, REMARK, "", "Only the writes of the last {duration} were judged.")
 NOTE(ONLY_SINCE_START, REMARK, "", "The journal has only the writes since this `tidemark up`.")
 NOTE(ONLY_REGIONS, REMARK, "", "Only the writes that were made in {regions} were judged.")
 NOTE(ONLY_TABLES, REMARK, "",
      "Only {tables} [was|were] judged<, which leaves out {count} write[|s]>.")
 NOTE(DIRECT_WRITES, REMARK, "", "At least {count} write[|s] went straight to a Region's port, and "
-     "[is|are] not in the journal.< The lost disk took up to {lost} of them.>",
+     "[is|are] not in the journal.< Up to {lost} of them [was|were] lost with the disk.>",
      "Send all writes to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
 
 /* ---- The timeline; the label is the time ---- */
@@ -92,9 +94,11 @@ NOTE(MORE_EVENTS, EVENT, "", "and {count} earlier event[|s] of the kind {event_k
 /* ---- Waits and errors ---- */
 
 NOTE(WAIT, FIGURE, "Failover", "<{bound}: >from< {waited} before> {from} to {to}")
-NOTE(WAIT_OF_ONE, FIGURE, "Failover", "<{bound}: >one request, {from}<, after {waited} in a queue>")
-NOTE(WAIT_OPEN, FIGURE, "Failover", "since {from}")
-NOTE(NO_ERRORS, FIGURE, "Failover", "No request failed, so that is the slowest write's time.")
+NOTE(WAIT_OF_ONE, FIGURE, "Failover",
+     "<{bound}: >the duration of a single request, {from}<, after {waited} in a queue>")
+NOTE(WAIT_OPEN, FIGURE, "Failover", "the wait began with {from}, and its end was not seen")
+NOTE(NO_ERRORS, FIGURE, "Failover",
+     "No request failed, so the failover time is that of the slowest write.")
 NOTE(STOOD_STILL, WARNING, "Failover", "Tidemark itself stood still for {duration} or more during "
      "that wait.", "Run the test again, on a machine that is neither suspended nor overloaded.")
 NOTE(REGION_UNUSED, FIGURE, "Failover", "The program sent no request to {regions}.")
@@ -113,7 +117,8 @@ NOTE(NO_FAILOVER_UNUSED, CAVEAT, "Untested",
 NOTE(NO_LEADER, FIGURE, "No leader", "A partition of strong table {table} had no leader for "
      "{duration}<, and still has none{-open}>. While two members reach each other, that time is "
      "Tidemark's own election, and does not predict AWS's.")
-NOTE(MORE_NO_LEADER, FIGURE, "No leader", "{count} shorter time[ is|s are] not shown.")
+NOTE(MORE_NO_LEADER, FIGURE, "No leader",
+     "{count} shorter period[|s] without a leader [is|are] not shown.")
 NOTE(SLOWEST_WRITE, FIGURE, "Slowest", "The slowest write took {duration}.")
 NOTE(ERRORS, FIGURE, "Errors", "{-count}Of {requests} request[|s],< {failed_writes} write[|s] "
      "failed,>< {failed_reads} read[|s] failed,>< {hung_writes} write[|s] hung,>< {hung_reads} "
@@ -129,7 +134,8 @@ NOTE(FEW_SERVED, WARNING, "Errors",
      "Of {requests} request[|s]< outside of faults{-calm}>, only {count} succeeded.")
 NOTE(READS_SAMPLED, FIGURE, "Reads", "Latency and staleness come from a sample, which leaves out "
      "{count} fast, successful read[|s]. Missing writes and the failover time do not depend on it.")
-NOTE(LOW_LOAD, WARNING, "Load", "Of {asked} operations a second, only {begun} were begun.")
+NOTE(LOW_LOAD, WARNING, "Load",
+     "The workload asked for {asked} operations a second, but started only {begun}.")
 NOTE(MISTAKES, FIGURE, "Refused", "{count} request[|s]<, {denied} of them by a policy><, perhaps "
      "as a table is lost{-table_lost}>.< The first: {first}.>")
 NOTE(UNKNOWN_REGIONS, CAVEAT, "Refused",
@@ -143,7 +149,7 @@ NOTE(REFUSED_STATEMENTS, FIGURE, "Refused",
 NOTE(IGNORED_HEADER, FIGURE, "Ignored", "{count} request[|s] had a bad header {header}.",
      "Send {expected}.")
 NOTE(REPEATED, WARNING, "Repeated",
-     "{count} write[ was|s were] sent again and took effect again<, such as on {item}>.")
+     "{count} write[|s] took effect twice because of a retry<, such as on {item}>.")
 NOTE(STALE_READS, WARNING, "Stale",
      "{count} read[|s] missed an earlier write: {operations}<, such as of table {table}>.",
      "Use ConsistentRead, which a global index does not take.")
@@ -183,10 +189,11 @@ NOTE(SWITCHED_OFF, FIGURE, "Failover", "{region} was switched off after {duratio
 NOTE(USERS_MOVED, FIGURE, "Failover", "The last user had moved {duration} later.")
 NOTE(ERRORS_WENT_ON, FIGURE, "Failover", "The errors went on for {duration} after that.")
 NOTE(NO_REGION_LEFT, FIGURE, "Failover", "For a time, no Region was both healthy and switched on.")
-NOTE(STRAGGLERS, FIGURE, "Failover", "Not all users had left {region}, which was given up.")
+NOTE(STRAGGLERS, FIGURE, "Failover",
+     "Some users stayed in {region} after the switch had stopped routing to it.")
 NOTE(MANUAL_POLICY, FIGURE, "Failover", "Under the policy `manual`, a failed check moves no user.")
 NOTE(TOO_BRIEF, FIGURE, "Failover", "Health checks can miss errors of less than {duration}.")
-NOTE(STAYED_HEALTHY, FIGURE, "Failover", "The switch took {region} for healthy all that time.")
+NOTE(STAYED_HEALTHY, FIGURE, "Failover", "The switch considered {region} healthy all that time.")
 NOTE(USER_ERRORS, WARNING, "Users", "{-count}Of {requests} request[|s],< {failed} got a 5xx,>"
      "< {unanswered} got no answer,>< {refused} found the switch full,>< in {periods} periods over "
      "{duration}>.")
@@ -210,15 +217,15 @@ NOTE(SERVICE_CRASHED, WARNING, "Service", "The instance in {region} crashed, las
 /* ---- Missing writes ---- */
 
 NOTE(TABLE_ROW, FIGURE, "Tables", "{table} ({consistency}):< failover {failover};> lost {lost}; "
-     "overwritten {overwritten}<; targets {targets}>")
+     "overwritten {overwritten}<; thresholds {targets}>")
 NOTE(MORE_TABLE_ROWS, FIGURE, "Tables", "and {count} more in the page and in the JSON")
 NOTE(ACCOUNTING, FIGURE, "Writes", "{writes} write[|s]:< {kept} kept,>< {not_yet_replicated} not "
      "yet replicated,>< {lost} lost< for good{-stranded}>,>< {stranded} stranded,>< {overwritten} "
      "overwritten< already{-pending}>,>< {pending} to be overwritten,>< {not_acknowledged} not "
      "acknowledged,>< {unknown} unknown>.")
 NOTE(ACCOUNTING_PARTIAL, FIGURE, "Writes", "There may be more writes, which the journal lacks.")
-NOTE(AT_RISK, FIGURE, "At risk", "Before any outage, the peak was {count} unconfirmed write[|s], "
-     "and the oldest waited {age}.")
+NOTE(AT_RISK, FIGURE, "At risk",
+     "Before any outage, up to {count} write[ was|s were] waiting to replicate, for up to {age}.")
 NOTE(RPO_BELOW_PEAK, CAVEAT, "At risk", "A Region's loss at the worst moment could have raised "
      "{measurement}< of table {table}> to {peak}, which breaks its threshold.",
      "Judge the worst moment by `--at-risk`, `at_risk_count` or `at_risk_seconds`.")
@@ -235,7 +242,7 @@ NOTE(STRANDED_ITEMS, FIGURE, "Stranded", ITEMS)
 NOTE(HELD_BY, FIGURE, "Stranded",
      "only in< one or more of{-some}> {holders}< or a witness{-or_witness}>")
 NOTE(LOSS_CUT_OFF, CAVEAT, "Not counted",
-     "The loss may also have taken writes to table {table} from before the time that was judged.")
+     "Writes to table {table} from before the time that was judged may be lost too.")
 NOTE(IN_FORCED_OUT, FIGURE, "Lost", "A forced-out replica may still have the missing items.")
 NOTE(OVERWRITTEN_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a write that had not seen it")
 NOTE(LATE_ITEMS, FIGURE, "Overwritten", ITEMS ", each by a request that its client had given up")
@@ -247,12 +254,14 @@ NOTE(MORE_ITEMS, FIGURE, "", "and {count} write[|s] in {tables} more table[|s]")
 NOTE(FULL_LIST, FIGURE, "", "`tidemark rpo` lists more.")
 NOTE(UNEXPLAINED, WARNING, "Missing", "{count} write[ is|s are] missing for no known reason.",
      "Report this as a bug of Tidemark.")
-NOTE(SELF_REFUSED, CAVEAT, "Missing", "{count} write[|s] took effect, failed [its|their] own "
-     "retry's condition, and [is|are] missing, such as on {item}.")
+NOTE(SELF_REFUSED, CAVEAT, "Missing", "{count} write[|s] took effect and [is|are] now missing, "
+     "such as on {item}. The program saw only a retry that failed its condition.")
 NOTE(RESURRECTED_ITEM, FIGURE, "Came back",
      "{item}: its delete in {region} found nothing to delete.")
-NOTE(TORN_ITEMS, FIGURE, "Torn", "{kept} was kept, and {missing} was not.")
-NOTE(GRANTED_ITEM, FIGURE, "Twice", "{item}, in {regions}: a lock may be granted twice.")
+NOTE(TORN_ITEMS, FIGURE, "Torn",
+     "A transaction kept its write to {kept}, but not its write to {missing}.")
+NOTE(GRANTED_ITEM, FIGURE, "Twice",
+     "{item}: conflicting writes passed their conditions in {regions}.")
 NOTE(DEPARTED, CAVEAT, "Split", "Table {table} in {regions}< comes from a replica that{-regrown}> "
      "has left its global table<, and lacks at least {count} write[|s] of {others}>.")
 NOTE(MORE_DEPARTED, FIGURE, "Split", "{count} more replica[|s] left too.")
@@ -266,11 +275,11 @@ NOTE(HOME_COUNTS, FIGURE, "Homes", "<At least {-partial}>{at_home} write[|s] at 
      "stray[|s],< {failover} in a failover,>< {settling} while settling,>< {no_rule} without a "
      "home,>< {forwarded} forwarded>.")
 NOTE(HOME_TIMES, FIGURE, "Homes", "Takeover {takeover}<, failback {-returned}{failback}>.")
-NOTE(DELAYED, FIGURE, "Delayed", "{count} write[|s]< or more{-partial}> reached the others only "
+NOTE(DELAYED, FIGURE, "Delayed", "{count}< or more{-partial}> stranded write[|s] replicated only "
      "when {home} was back<, and {overwritten} [was|were] then overwritten>.")
 NOTE(FIRST_STRAY, FIGURE, "Stray", "{event}")
 NOTE(RULES_ON_STRONG, WARNING, "Homes",
-     "Table {table} is strong, so its home rules judge nothing.")
+     "Table {table} is strong, so its home rules are not checked.")
 NOTE(ROUTING_SKIPPED, FIGURE, "Routing",
      "Tables skipped for lack of rules or of writes: {tables,}< and {more} more>.")
 NOTE(ROUTING_STRAYS, WARNING, "Routing",
@@ -342,34 +351,35 @@ DOUBT(UNJUDGED_TABLE, "Writes may have waited for a table that is not judged.",
       "Add that table to `workload.tables`.")
 DOUBT(ITEMS_NOT_WRITTEN, "{count} item[ was|s were] never written again.", "Retry failed writes.")
 DOUBT(ITEM_WAITED_EARLIER, "An item may have waited in a read or a health check before its write.",
-      "Limit `failover` instead, which counts such waits.")
-DOUBT(REGION_NOT_ASKED, "Nobody asked the Region often enough to see when it recovered.",
-      "End its faults and keep sending it requests, or limit `failover` instead.")
-DOUBT(RISK_UNWRITTEN, "The peak of the writes at risk needs a write to a global table before the "
-      "first fault that stops a Region or a link.", "Let the program write before that fault.")
+      "Set the threshold on `failover` instead, which counts such waits.")
+DOUBT(REGION_NOT_ASKED, "The Region got too few requests to show when it recovered.",
+      "End its faults and keep sending it requests, or set the threshold on `failover` instead.")
+DOUBT(RISK_UNWRITTEN, "No global table was written before the first outage, so the writes at risk "
+      "were not measured.",
+      "Let the program write before the first fault that stops a Region or a link.")
 DOUBT(RISK_UNSAVED, "This run did not record the writes at risk.", "Run it again.")
 DOUBT(RISK_INEXACT, "The record of the writes at risk is too coarse for this span or these tables.",
       "Judge one table or all, from the last reset on.")
 DOUBT(LAG_UNSEEN, "A Region was down while it may have had writes to send.",
-      "Name another Region in the limit, or limit `rpo_seconds` instead.")
+      "Name another Region in the threshold, or set it on `rpo_seconds` instead.")
 DOUBT(NO_REQUEST,
       "No request reached Tidemark's front door< in the time that was judged{-recent}>.",
       "Check that your program runs, and that its SDK reads AWS_ENDPOINT_URL_DYNAMODB.")
 DOUBT(ALL_DIRECT, "All< {count}> writes went straight to a Region's port.",
       "Send them to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
 DOUBT(ALL_REFUSED, "Of {requests} request[|s], {good} [was|were] good, and no write was "
-      "acknowledged. The first error: {first}.", "Mend its cause.")
+      "acknowledged. The first error: {first}.", "Fix its cause.")
 DOUBT(ONLY_READS, "Your program sent {requests} request[|s], and wrote nothing< to the tables that "
       "are judged{-left_out}>.", "Let it write< or, if it only reads, expect `writes: 0`{-run}>.")
 DOUBT(NO_WRITE, "No write was acknowledged.", "Let the workload write before the fault.")
-DOUBT(BROKE_OFF, "The run failed before that was measured.", "Mend its error, and run it again.")
+DOUBT(BROKE_OFF, "The run failed before that was measured.", "Fix its error, and run it again.")
 DOUBT(NO_JOURNAL, "This run has no journal, so its requests are not known.", "Run it again.")
-DOUBT(JOURNAL_GAP, "The journal is not whole<: it lacks {count} request[|s]><: {why}>.",
+DOUBT(JOURNAL_GAP, "The journal is incomplete<: it lacks {count} request[|s]><: {why}>.",
       "Give it room: free disk space, and a larger `budgets.journal` or `up --journal`. "
       "`tidemark status` shows how far back --since can reach.")
 DOUBT(TOO_MANY_ITEMS, "The requests name more than {limit} items, so they are not judged.",
       "Raise `budgets.operations` of a run, or `up --journal`, or shorten --since.")
-DOUBT(WRITE_TOO_LARGE, "A write that failed was too large for the journal, which found no key.",
+DOUBT(WRITE_TOO_LARGE, "A failed write was too large for the journal, so its key is not known.",
       "Send smaller requests during the fault.")
 DOUBT(BODIES_UNREAD, "The front door refused {count} request[|s] unread, as it held too many large "
       "bodies or connections.", "Send fewer requests at once, or raise `ulimit -Hn`.")
@@ -385,7 +395,7 @@ DOUBT(PROXY_FAULT, "A proxy of yours had a toxic or was disabled, so requests ma
       "where Tidemark cannot see them.", "Use the fault `client.block` instead.")
 DOUBT(PROXY_DELAY, "A proxy of yours added up to {duration} to each request.",
       "Allow for that delay in the threshold.")
-DOUBT(STOPS_MISSED, "The faults on requests hit none, so no failover was tested.",
+DOUBT(STOPS_MISSED, "No request matched the faults, so no failover was tested.",
       "Check the fault's Region, table and operations, and send such requests while it lasts.")
 DOUBT(REGION_BYPASSED, "{regions} got no request, although [its instance|their instances] served "
       "users during the fault.",
@@ -401,7 +411,7 @@ DOUBT(EARLIER_WRITES_MISSING,
       "Table {table} may lack writes<, up to {count},> from before this `tidemark up`.",
       "They are lost, unless a replica that is down has them. A shorter --since leaves them out.")
 DOUBT(EARLIER_WRITES_OVERWRITTEN,
-      "Writes from before this `tidemark up` have lost {count} conflict[|s].",
+      "Writes from before this `tidemark up` were overwritten in {count} conflict[|s].",
       "`tidemark conflicts` lists them. A shorter --since leaves them out.")
 DOUBT(EARLIER_UNSETTLED,
       "Writes to table {table} from before this `tidemark up` may be in a conflict.",
@@ -432,9 +442,10 @@ DOUBT(DOWNTIME_UNSEEN, "It is not known what the other Regions had during an out
       "Kill the Region for a second or more while another one serves, and do not pause it.")
 DOUBT(AGE_CUT_OFF, "The oldest lost write may be from before the time that was judged.",
       "Choose a --since that reaches back to the last write that was replicated.")
-DOUBT(PERHAPS_CONFIRMED, "The program may have taken the failed condition of {count} missing "
-      "write[|s] for a success.", "If it does, count such writes as missing.")
-DOUBT(TABLE_EMPTIED, "Table {table} is lost, and may have had items that no judged write made.",
+DOUBT(PERHAPS_CONFIRMED, "The retry of {count} missing write[|s] failed its condition, which the "
+      "program may treat as a success.", "If it does, count such writes as missing.")
+DOUBT(TABLE_EMPTIED,
+      "Table {table} is lost, and may have held more items than the judged writes show.",
       "Count all its items as lost, and give it a replica.")
 DOUBT(LOSSES_UNCOUNTED, "The losses could not be counted<: {why}>.", "Read the page's checks.")
 DOUBT(NOT_OF_WORKLOAD, "This workload has no figure {metric}<: {why}>.",
@@ -442,7 +453,7 @@ DOUBT(NOT_OF_WORKLOAD, "This workload has no figure {metric}<: {why}>.",
 DOUBT(PERHAPS_REPEATED,
       "A write without a full answer may have been sent again and carried out twice.",
       "Give such writes a condition, or a ClientRequestToken.")
-DOUBT(READS_IN_DOUBT, "Of some reads, nobody can tell whether they missed a write.",
+DOUBT(READS_IN_DOUBT, "Tidemark cannot tell whether some reads were stale.",
       "Read single items, with GetItem.")
 DOUBT(NO_USER,
       "No user's request got an answer from the switch< in the time that was judged{-recent}>.",
@@ -457,8 +468,8 @@ DOUBT(TABLE_UNWRITTEN, "Table {table} acknowledged no write.",
       "Check its name, and let the program write to it.")
 DOUBT(TABLE_UNTRIED, "No write was sent to table {table} during the fault.",
       "Keep the program writing to that table.")
-DOUBT(WAIT_OF_NO_TABLE, "The program waited without a failed request to a table that it writes, so "
-      "that wait may be any table's.", "Use the upper bound, or limit all tables together.")
+DOUBT(WAIT_OF_NO_TABLE, "The program waited, but no failed request shows for which table.",
+      "Use the upper bound, or set one threshold for all tables.")
 DOUBT(MOVE_UNTRIED, "No user sent a request during a move, so its cost is not known.",
       "Keep the load running during each move.")
 DOUBT(MOVE_UNENDED, "The load ended before the last move was over, so its cost is not known.",
@@ -466,7 +477,7 @@ DOUBT(MOVE_UNENDED, "The load ended before the last move was over, so its cost i
 DOUBT(HOME_COUNTS_MISSING, "The counts of {regions} are missing, so there may be more strays.",
       "Bring all Regions back first. After a loss of data, `tidemark strays --reset` counts anew.")
 DOUBT(NO_HOME_WRITE, "No write had a home< in {regions}>.",
-      "Check that a rule fits your keys, and that its table has a replica in that home.")
+      "Check that a rule matches your keys, and that its table has a replica in that home.")
 DOUBT(NO_HOME_RULES, "No table has home rules.",
       "Set them with `tidemark home`. A reset drops them, unless they are in the cluster's file.")
 DOUBT(ROUTING_UNWRITTEN, "No eventual table< named {table}> with home rules was written.",
@@ -510,30 +521,30 @@ DOUBT(NO_FAILBACK, "The writes were not seen to return home.", "Try the home aga
 DOUBT(STRAYS_FOLLOWED, "The Region that took over had strays later on, which may be a slow "
       "failback or another routing bug.",
       "Let the program return home within the table's `settle`.")
-DOUBT(NO_STRONG_WRITE, "The program wrote to no strong table.", "Remove the limit.")
+DOUBT(NO_STRONG_WRITE, "The program wrote to no strong table.", "Remove the threshold.")
 DOUBT(REPLICA_FORCED_OUT, "A replica was forced out, and nothing compares it with the others.",
-      "Compare them with `tidemark diff`, or remove the limit.")
+      "Compare them with `tidemark diff`, or remove the threshold.")
 DOUBT(CONVERGE_BOUNDED, "Only an upper bound is known.", "Stop writing before the faults end.")
 DOUBT(TRANSACTIONS_STRADDLE, "Some transactions also wrote tables that are not judged.",
       "Add these tables to `workload.tables`.")
 DOUBT(PARTLY_MEASURED, "The run could judge only a part of what {metric} counts.",
-      "Read the page's checks and events, or choose a limit that both bounds keep.")
-DOUBT(NOTHING_TO_MEASURE, "The run had nothing to measure {metric} by.",
-      "Add the fault or the requests that it needs, or remove the limit.")
+      "Read the page's checks and events, or choose a threshold that both bounds meet.")
+DOUBT(NOTHING_TO_MEASURE, "Nothing happened in this run that {metric} measures.",
+      "Add the fault or the requests that it needs, or remove the threshold.")
 #undef DOUBT
 
-/* ---- Limits, whose label is the limit; and the verdict, after its word ---- */
+/* ---- Thresholds, whose label is the threshold; and the verdict, after its word ---- */
 
 NOTE(LIMIT_KEPT, LIMIT, "", "met<: {figure}>")
 NOTE(LIMIT_BROKEN, LIMIT, "", "BROKEN: {figure}")
 NOTE(LIMIT_UNKNOWN, LIMIT, "", "UNKNOWN<: {figure}>")
-NOTE(PASSED, VERDICT, "", "all checks passed<, and {count} limit[ was|s were] met>")
+NOTE(PASSED, VERDICT, "", "all checks passed<, and {count} threshold[ was|s were] met>")
 NOTE(WARNED, VERDICT, "", "<thresholds met{-count}><no threshold was set{-none}>")
 NOTE(UNLIMITED, VERDICT, "", "{-count}<{lost} write[ was|s were] lost>< and {-both}><{overwritten} "
      "write[ was|s were] overwritten>", "To fail on missing writes, add {limit}, for all tables.")
 NOTE(UNLIMITED_TORN, VERDICT, "", "{count} transaction[ was|s were] torn")
 NOTE(UNLIMITED_RESURRECTED, VERDICT, "", "{count} deleted item[|s] came back")
-NOTE(UNLIMITED_GRANTED, VERDICT, "", "conditions did not protect {count} item[|s]")
+NOTE(UNLIMITED_GRANTED, VERDICT, "", "optimistic locking did not protect {count} item[|s]")
 NOTE(UNLIMITED_REPEATED, VERDICT, "", "{count} write[|s] took effect twice")
 NOTE(UNLIMITED_UNRETRIED, VERDICT, "", "{count} failed write[|s] had no retry")
 NOTE(UNLIMITED_STRAYS, VERDICT, "", "{count} write[|s] missed [its|their] home Region")
@@ -542,14 +553,14 @@ NOTE(UNLIMITED_HANDLED_LOST, VERDICT, "", "a function handled {count} lost chang
 NOTE(REPLICA_LEFT, VERDICT, "", "{-forced}a replica was forced out of its global table")
 NOTE(CAVEATS, VERDICT, "", "see {count} warning[|s] under {labels}")
 NOTE(NOTHING_JUDGED, VERDICT, "", "no write was judged")
-NOTE(LIMITS_BROKEN, VERDICT, "", "{count} limit[ is|s are] broken")
-NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} limit[|s] cannot be judged")
+NOTE(LIMITS_BROKEN, VERDICT, "", "{count} threshold[ is|s are] broken")
+NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} threshold[|s] cannot be judged")
 NOTE(CHECK_FAILED, VERDICT, "", "{check}: {finding}")
 NOTE(CHECK_UNKNOWN, VERDICT, "", "{check}: {finding}", "<Raise `budgets.checker_seconds`, or use "
      "more keys.{-search}><Read the page's checks.{-other}>")
 NOTE(INCOMPLETE, VERDICT, "", "the list of missing writes is not complete")
 NOTE(RUN_FAILED, VERDICT, "", "{why}")
-NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be begun<: {evidence}>")
+NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be injected<: {evidence}>")
 NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")
 NOTE(STOPPED, VERDICT, "", "stopped early: {why}")
 NOTE(PHASE_TIMED_OUT, VERDICT, "", "phase {phase} did not reach what it waits for in time")
@@ -567,11 +578,11 @@ PHRASE(REQUEST_FAILED, REQUEST " failing in {region}" WORK)
 PHRASE(REQUEST_HUNG, REQUEST " hanging in {region}" WORK)
 #undef REQUEST
 #undef WORK
-PHRASE(STOP_BEGAN, "{verb} striking< {region}>")
+PHRASE(STOP_BEGAN, "the start of {verb}< in {region}>")
 PHRASE(STOP_ENDED, "the end of {verb}< in {region}>")
 PHRASE(AT_LEAST, "at least")
 PHRASE(AT_MOST, "at most")
-PHRASE(ITEM, "{key} of table {table}< and {more} more>")
+PHRASE(ITEM, "{key} of table {table}< (and {more} more item[|s])>")
 PHRASE(REQUESTS, "{count} {operation}")
 PHRASE(HOLDER, "{region}< ({state})>")
 PHRASE(HEALTH_UNCHANGED, "that did not change its health")
@@ -595,7 +606,7 @@ PHRASE(CELL_OF_USERS, "see the users' time")
 PHRASE(CELL_LOST, "{count} of <at least {-partial}>{writes} write[|s]<, RPO {-timed}{rpo}>")
 PHRASE(CELL_NO_TARGET, "none")
 PHRASE(CELL_MET, "met")
-PHRASE(CELL_MISSED, "missed")
+PHRASE(CELL_MISSED, "broken")
 PHRASE(LIST_CUT, "{-cut}<{why} >Only the first {listed} of {count} writes are listed.")
 PHRASE(LOSS_COST, "{region} lost< up to{-doubtful}>< no acknowledged write{-none}>< {count} "
        "acknowledged write[|s] of {items} item[|s]>< in `workload.tables`{-some_tables}>< among "

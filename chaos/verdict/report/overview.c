@@ -91,7 +91,8 @@ void overview_init(struct overview *overview, const struct outcome *outcome)
         .rows = json_incref(outcome->table_rows),
         .caption = {"Each table, worst first"}};
     if (!judged)
-        buf_append_text(&overview->reason, "without a target, a report neither passes nor fails.");
+        buf_append_text(&overview->reason,
+                        "without a threshold, a report neither passes nor fails.");
     if (outcome->expect_count == 0)
         overview_add(&overview->targets, "plain", "", "none were set");
     add_lines(overview, outcome->notes, judged);

@@ -79,6 +79,6 @@ void overview_markdown(const struct overview *overview, struct buf *to)
         put_text("\n**Assumed**: ", bytes_text(overview->assumed), "\n", to);
     put_list("Remarks", overview->remarks, to);
     put_list(overview->events_heading.text, overview->events, to);
-    put_list("Targets", overview->targets, to);
+    put_list("Thresholds", overview->targets, to);
     put_list("Warnings", warnings, to);
 }

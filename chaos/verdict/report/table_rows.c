@@ -13,7 +13,7 @@
 enum { NOTED_MAX = 6 };
 
 const char *const table_rows_headers[TABLE_ROWS_COLUMNS] = {
-    "Table", "Consistency", "Failover (RTO)", "Data lost (RPO)", "Overwritten", "Targets"};
+    "Table", "Consistency", "Failover (RTO)", "Data lost (RPO)", "Overwritten", "Thresholds"};
 
 struct row {
     const char *name;

@@ -406,7 +406,7 @@ class Faults(ClusterTest):
         self.client(EUROPE).put(self.table, pk="past the front door")
         expect(4, "--rpo", "1", "--failover", "0s")  # a serving Region has that write
         expect(1, "--rpo", "0")
-        self.refusal(400, "limits as max_KEY", self.helper.request, "GET", "/v1/live-report?format=json&rpo=0")
+        self.refusal(400, "thresholds as max_KEY", self.helper.request, "GET", "/v1/live-report?format=json&rpo=0")
         for wrong in (["--rpo", "-1"], ["--rpo", "1x"], ["--failover", "5"], ["--missing"]):
             self.cluster.command("report", *wrong, status=2)
 

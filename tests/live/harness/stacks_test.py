@@ -252,7 +252,7 @@ class Life(unittest.TestCase):
         with Cluster([USA, EUROPE], data=data, options=["--service", command, "--switch", "0"]):
             pass
         log = Path(data, "cluster.log").read_text()
-        self.assertIn("the service in us-east-1 has not answered at 127.0.0.1:", log)
+        self.assertIn("waiting for the service in us-east-1 to start at 127.0.0.1:", log)
         self.assertIn("the service in us-east-1 did not end within 5 s of SIGTERM", log)
         self.assertNotIn("eu-west-1 did not end", log)
         self.assertIn("tidied up", Path(data, f"regions/service-{EUROPE}.log").read_text())

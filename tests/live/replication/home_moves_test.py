@@ -185,7 +185,7 @@ class Moves(ClusterTest):
                                ("m-gone", "deleted", [], None)])
         self.assertEqual((counts(told), told["failover"]), ({"home": 7, "settling": 1}, []))
         self.assertRegex(self.cluster.command("strays", self.table),
-                         f'(?s)late from an old home:.*"m-both"}}  home {USA}, written in {EUROPE}, lost to')
+                         f'(?s)late from an old home:.*"m-both"}}  home {USA}, written in {EUROPE}, overwritten by')
 
     def test_a_paused_and_a_dead_old_home(self):
         self.rules(EUROPE)

@@ -84,7 +84,7 @@ class Command(ItemTest):
         self.assertEqual(column(history, "fate"), ["kept", "overwritten", "kept"])
         self.assertEqual(column(history, "item"), [None, item(pk="a", n=11, note="a"), None])
         self.assertEqual((history["differing"], history["gaps"]), ([], []))
-        self.assertIn(f"{USA}  UpdateItem, replaced #1, lost to #3", self.command("item", "orders", "a"))
+        self.assertIn(f"{USA}  UpdateItem, replaced #1, overwritten by #3", self.command("item", "orders", "a"))
         newest = self.history("a", "--limit", "1")
         self.assertEqual(column(newest, "number"), [3])
         self.assertIn("2 earlier writes, with 1 missing", newest["gaps"][0])

@@ -126,8 +126,8 @@ static void put_foot(struct page *page, bool with_scenario)
     page_put(page,
              "<h3 id=\"method\">What a report cannot see</h3>\n<p>Tidemark sees requests, and not "
              "the threads or queues behind them. Users may wait longer than the failover time, "
-             "unless the program names its units of work. A limit without a Region is about the "
-             "worst Region, and throughput is their sum. The manual defines each figure, in "
+             "unless the program names its units of work. A threshold without a Region is about "
+             "the worst Region, and throughput is their sum. The manual defines each figure, in "
              "<code>failover-time.md</code> and <code>measurements.md</code>.</p>\n");
     if (!page->outcome->evidence->unscripted)
         put_again(page, with_scenario);

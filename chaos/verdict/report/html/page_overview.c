@@ -74,7 +74,7 @@ void page_overview(struct page *page, const struct overview *overview)
         page_put(page, "<p id=\"assumed\" class=\"muted\">Assumed: %s</p>\n", overview->assumed);
     page_put(page, "<div class=\"columns\">\n");
     put_side(page, overview->events_heading.text, "timeline", overview->events);
-    put_side(page, "Targets", "limits", overview->targets);
+    put_side(page, "Thresholds", "limits", overview->targets);
     page_put(page, "</div>\n<div id=\"tables\">\n");
     if (count > 0)
         put_rows(page, overview->caption.text, overview->rows, 0, ROWS_UNFOLDED);

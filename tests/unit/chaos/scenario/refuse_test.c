@@ -252,7 +252,7 @@ static void limits(void **state)
     must_refuse(HEAD PHASES "expect: {rpo: 0}\n",
                 "x.yaml:3: expect.rpo: there is no such key: did you mean 'rpo_count'?\n");
     must_refuse(HEAD PHASES "expect: {rpo_count: none}\n",
-                "x.yaml:3: expect.rpo_count: 'none' is no expectation for rpo_count: expected such "
+                "x.yaml:3: expect.rpo_count: 'none' is no threshold for rpo_count: expected such "
                 "as 0, \"<=10\" or \">0\"\n");
     must_refuse(HEAD PHASES "expect: {rto: {us-west-1: <=3s}}\n",
                 "x.yaml:3: expect.rto.us-west-1: expected a class (write, read_strong, "
@@ -263,7 +263,7 @@ static void limits(void **state)
                 "x.yaml:3: expect.linearizable: linearizable is true or false, not more or less\n");
     must_refuse(HEAD PHASES "expect: {lost_other: {write: 0}}\n",
                 "x.yaml:3: expect.lost_other: lost_other is one measurement of the whole run: "
-                "give it one expectation\n");
+                "give it one threshold\n");
     must_refuse(HEAD PHASES "expect: {error_rate: '<1 for 3s'}\n",
                 "x.yaml:3: expect.error_rate: only stop_if looks at how long something holds\n");
     must_refuse(HEAD PHASES "stop_if: {lost_updates: 0}\n",

@@ -62,9 +62,9 @@ static void all_mistakes_at_once(void **state)
                 "...}, but this is a single value\n"
                 "x.yaml:13: phases[2].faults[0].id: another fault has the same id\n"
                 "x.yaml:17: expect.rto.mars: no time is ever exactly that: write \"<=1s\"\n"
-                "x.yaml:17: expect.rpo_count[0]: 'none' is no expectation for rpo_count: expected "
+                "x.yaml:17: expect.rpo_count[0]: 'none' is no threshold for rpo_count: expected "
                 "such as 0, \"<=10\" or \">0\"\n"
-                "x.yaml:17: expect.rpo_count[1]: '' is no expectation for rpo_count: expected "
+                "x.yaml:17: expect.rpo_count[1]: '' is no threshold for rpo_count: expected "
                 "such as 0, \"<=10\" or \">0\"\n"
                 "x.yaml:18: stop_if: expected a mapping such as {rpo_count: 0}, but this is a "
                 "single value\n"
@@ -158,7 +158,7 @@ static void limits_that_nothing_keeps(void **state)
     must_refuse(HEAD PHASES "expect: {error_rate: '>1'}\n",
                 "x.yaml:3: expect.error_rate: it can never be so\n");
     must_refuse(HEAD PHASES "stop_if: {error_rate: '>150%'}\n",
-                "x.yaml:3: stop_if.error_rate: '>150%' is no expectation for error_rate: "
+                "x.yaml:3: stop_if.error_rate: '>150%' is no threshold for error_rate: "
                 "expected such as 0, \"<=10\" or \">0\"\n");
     must_refuse(HEAD PHASES "stop_if: {latency_p99: '<0'}\n",
                 "x.yaml:3: stop_if.latency_p99: it can never be so\n");
@@ -308,9 +308,9 @@ static void what_is_never_measured(void **state)
          "no checker judges the order"},
         {HEAD PHASES "expect: {rpo_items: 0}\n", "only for a program"},
         {HEAD PHASES "expect: {repeated_writes: 0}\n", "only a program"},
-        {HEAD PHASES "expect: {rto: {}}\n", "expect.rto: there is no expectation in it"},
+        {HEAD PHASES "expect: {rto: {}}\n", "expect.rto: there is no threshold in it"},
         {HEAD PHASES "stop_if: {error_rate: {}}\n",
-         "stop_if.error_rate: there is no expectation in it"},
+         "stop_if.error_rate: there is no threshold in it"},
     };
     for (size_t i = 0; i < array_len(cases); i++)
         must_refuse_with(cases[i].yaml, cases[i].why);

@@ -343,7 +343,7 @@ static void test_a_spread_hides_no_loss(void **state)
     assert_non_null(
         strstr(buf_text(&text),
                "|---|\n| a\\|b (in 2 runs) | none | unknown in 2 runs | 0 writes; at least 7 in 1 "
-               "run | unknown in 2 runs | missed in 1 run, met in 1 run |\n"));
+               "run | unknown in 2 runs | broken in 1 run, met in 1 run |\n"));
 }
 
 int main(void)

@@ -43,7 +43,7 @@ static void compare_run(const char *name, struct sample_run *run)
     struct buf made cleanup(buf_deinit) = {0};
     const struct phrase verdict = text_phrase("%s: %s: ", name, facts_exit_text(run->outcome.exit));
     note_layout(run->outcome.notes, (struct note_style){.verdict = verdict.text}, &made);
-    buf_append_text(&made, "\n---- with --quiet ----\n");
+    buf_append_text(&made, "\n---- in brief ----\n");
     note_layout(run->outcome.notes, (struct note_style){verdict.text, .brief = true}, &made);
     compare(text_phrase("tests/golden/%s.txt", name).text, "", &made);
     outcomes_free(run);

@@ -113,6 +113,7 @@ static const struct option_row options[] = {
      MEMBER(runs_max), .high = UINT32_MAX, .initial = RUNS_KEPT_DEFAULT},
     {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
     {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
+    {PUBLISH_NO_VALUES_OPTION, MEMBER(publish.no_values)},
     {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
     {.help = "For import:", .group = GROUP_IMPORT},
     {"regions", "A,B,C", "The cluster's Regions (default: us-east-1,eu-west-1,ap-northeast-1)",
@@ -261,18 +262,19 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
     uint64_t seed = arguments->seed != NOT_GIVEN ? arguments->seed : scenario.seed;
     bool alone = arguments->repeat == 1;
     repeat->folder = bytes_copy_text(&repeat->campaign.arena, bytes_text(directory));
-    const struct run_options run = {
-        .scenario = &scenario,
-        .file = name,
-        .text = buf_view(&text),
-        .seed = seed + number - 1,
-        .home = out != NULL ? out : directory,
-        .directory = directory,
-        .keep_data = arguments->keep_data,
-        .quiet = arguments->quiet,
-        .publish = {arguments->publish.title, alone ? arguments->publish.markdown : NULL},
-        .observe = alone ? NULL : repeat_add,
-        .context = repeat};
+    const struct run_options run = {.scenario = &scenario,
+                                    .file = name,
+                                    .text = buf_view(&text),
+                                    .seed = seed + number - 1,
+                                    .home = out != NULL ? out : directory,
+                                    .directory = directory,
+                                    .keep_data = arguments->keep_data,
+                                    .quiet = arguments->quiet,
+                                    .publish = {arguments->publish.title,
+                                                alone ? arguments->publish.markdown : NULL,
+                                                arguments->publish.no_values},
+                                    .observe = alone ? NULL : repeat_add,
+                                    .context = repeat};
     enum outcome_exit exit_code = run_scenario(&run);
     if (out == NULL && !arguments->keep_data)
         run_retention_seal(directory);
@@ -333,6 +335,7 @@ static int run_share(const struct arguments *arguments)
         .seeds = arguments->repeat,
         .place = arguments->shard,
         .keep_data = arguments->keep_data,
+        .no_values = arguments->publish.no_values,
         .quiet = arguments->quiet});
 }
 
@@ -367,6 +370,7 @@ static int recheck(const struct arguments *arguments)
     struct buf error cleanup(buf_deinit) = {0};
     int exit_code = OUTCOME_HARNESS;
     if (report_read(arguments->words.at[1], &scenario, &evidence, &error)) {
+        evidence.no_values = arguments->publish.no_values;
         outcome_judge(&evidence, uv_hrtime, &outcome);
         report_summarize(&outcome);
         render_print_outcome(&outcome, scenario.name, true);
@@ -437,7 +441,8 @@ static const struct subcommand {
     {"show", "NAME", "print a built-in scenario",
      "Prints a built-in scenario.\vExit code: " OTHER_CODES, show_shipped, 1, 1, 0},
     {"recheck", "DIR", "judge a run again, from its files",
-     "Judges a run again from its files. With --out DIR it writes new reports there.\v"
+     "Judges a run again from its files. With --out DIR it writes new reports there, and "
+     "--no-values leaves the items' values out of their page.\v"
      "Exit code: " VERDICT_CODES, recheck, 1, 1, 0},
     {"import", IMPORT_KINDS " FILE", "turn an experiment into a scenario",
      "Prints an experiment of AWS FIS or Chaos Mesh as a scenario.\vExit code: " OTHER_CODES,

@@ -402,6 +402,7 @@ const struct command command_table[] = {
               THRESHOLD},
              {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
              {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
+             {PUBLISH_NO_VALUES_OPTION, MEMBER(publish.no_values)},
              {"unretried", "N", "Expect at most so many failed writes without a retry",
               THRESHOLD},
              {"user-outage", "TIME", "Expect at most this time of errors for the service's users",

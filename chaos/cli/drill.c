@@ -105,6 +105,7 @@ static const struct option_row options[] = {
      .abbreviations = {"o"}},
     {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
     {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
+    {PUBLISH_NO_VALUES_OPTION, MEMBER(publish.no_values)},
     {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
     {0},
 };

@@ -111,6 +111,7 @@ int report_command(struct invocation *invocation)
     if (!publish_prepare(&invocation->publish))
         return EXIT_USAGE;
     text_add_parameter(&path, "title", invocation->publish.title);
+    text_add_parameter(&path, "no_values", invocation->publish.no_values ? "true" : NULL);
     if (!add_thresholds(invocation, &path))
         return EXIT_USAGE;
     if (invocation->units != NULL &&

@@ -199,6 +199,7 @@ routes:
       - {name: max_user_outage, in: query, schema: {type: string}, description: As `--user-outage`.}
       - {name: max_both_wrote, in: query, schema: {type: string}, description: As `--both-wrote`.}
       - {name: title, in: query, schema: {type: string}, description: As `--title`.}
+      - {name: no_values, in: query, schema: {type: boolean, default: false}, description: As `--no-values`.}
     answer: {$ref: "#/components/schemas/LiveReport"}
     page: {type: string}
     errors:

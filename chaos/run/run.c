@@ -440,6 +440,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     run->evidence.seed = options->seed;
     run->evidence.scenario_file = options->file;
     run->evidence.title = options->publish.title;
+    run->evidence.no_values = options->publish.no_values;
     run->evidence.of_options = options->of_options;
     run->evidence.scenario_text = bytes_copy_text(&run->evidence.arena, options->text);
     plans_init(&run->plans, run->scenario->cluster.region[0].id, &run->scenario->cluster.accounts);

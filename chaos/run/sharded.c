@@ -82,6 +82,7 @@ static void play(struct sharded *share, struct buf *error)
                                        .directory = share->folder,
                                        .keep_data = options->keep_data,
                                        .quiet = options->quiet,
+                                       .publish.no_values = options->no_values,
                                        .take_outcome = take_outcome,
                                        .context = share});
 }

@@ -14,7 +14,7 @@ struct sharded_options {
     const char *directory; /* NULL: --out was not given */
     uint64_t first, seeds;
     struct share_place place;
-    bool keep_data, quiet;
+    bool keep_data, no_values, quiet;
 };
 
 /* Returns the exit code of worker_run. */

@@ -240,7 +240,7 @@ static bool read_format(struct control_request *request, struct live_report_job 
     for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
         if (!read_limits(request, metric, job))
             return false;
-    if (!read_routed(request, job) ||
+    if (!read_routed(request, job) || !control_query_flag(request, "no_values", &job->no_values) ||
         !control_query_text(request, "title", sizeof(job->title), job->title))
         return false;
     struct bytes format = control_query(request, "format");

@@ -319,6 +319,7 @@ static void begin_evidence(const struct live_report_config *config, struct live_
     job->scenario.workload.units = job->units;
     evidence_init(evidence, &job->scenario);
     evidence->title = job->title[0] != 0 ? job->title : NULL;
+    evidence->no_values = job->no_values;
     evidence->of_options = true;
     if (job->tables.count > 0)
         job->scenario.workload.tables = job->tables;

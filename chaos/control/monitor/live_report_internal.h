@@ -51,6 +51,7 @@ struct live_report_job {
     uint32_t limit_count;
     bool asks_routed;
     char title[OVERVIEW_TITLE_MAX + 1];
+    bool no_values;
     struct evidence_loss losses[LIVE_REPORT_LOSSES_MAX];
     uint32_t loss_count;
     /* The requests that hung at the front door when the Regions were asked, and later those under

@@ -44,7 +44,7 @@ struct evidence_fault {
     uint64_t regions;        /* bits: whose lanes it shades */
     uint64_t from_ns, to_ns; /* to: 0 while it lasts */
     const char *evidence; /* "14 connections reset, 3120 bytes held", "offset read back: 200 ms" */
-    uint64_t setting;     /* changes with its values; of link.delay, its milliseconds */
+    uint64_t setting;     /* changes with its values; a delay's milliseconds, a block's `how` */
     bool amended;         /* the setting has changed since the fault began */
     bool effective;       /* it was seen to take effect */
     bool missed;          /* a command began it, and the front door knows that it hit no request */
@@ -224,6 +224,7 @@ struct evidence {
     const char *scenario_text; /* the file, as it was */
     const char *scenario_file;
     const char *title; /* of its reports; NULL: the scenario's name */
+    bool no_values;    /* its page shows only the keys of items */
     uint64_t seed;
     const char *version;
     uint64_t began_wall_ms;

@@ -61,7 +61,7 @@ static void put_row(struct page *page, const struct missing_write *loss)
     put_why(page, *loss);
     page_put(page, "<td>%s%s", now_of(loss, page->outcome->evidence->unsettled),
              loss->table_deleted ? "; then its table was deleted" : "");
-    if (loss->image != NULL) {
+    if (loss->image != NULL && !page->outcome->evidence->no_values) {
         text_line(bytes_text(loss->image), IMAGE_SHOWN_MAX, &text);
         page_put(page, "<details><summary>What was written</summary><code>%s</code></details>",
                  buf_text(&text));

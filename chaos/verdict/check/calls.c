@@ -302,6 +302,14 @@ static uint32_t count_distinct(uint64_t *starts, uint32_t count)
     return distinct;
 }
 
+/* Records whether a repeat went to the Region of its earlier try. */
+static void place_repeat(const struct joining *joining, uint32_t earlier, uint32_t repeat)
+{
+    bool same = joining->ops[earlier].region == joining->ops[repeat].region;
+    joining->calls->repeated_in_region |= same;
+    joining->calls->repeated_elsewhere |= !same;
+}
+
 /* The items of one request have calls of their own, which begin at the same time. `hiding` is by
  * item, or NULL: the calls count too that may have left a further version below an unnamed one. */
 static uint32_t count_repeated(const struct joining *joining, const bool *hiding)
@@ -313,8 +321,10 @@ static uint32_t count_repeated(const struct joining *joining, const bool *hiding
         const struct call *call = &calls->at[i];
         const struct versions_entry *made = &joining->versions->at[call->version];
         if (made->twin != 0 || (hiding != NULL && hiding[joining->ops[call->last].key] &&
-                                call->unanswered + made->named > 1))
+                                call->unanswered + made->named > 1)) {
             starts[count++] = call->began_ns;
+            place_repeat(joining, call->first, call->last);
+        }
     }
     return count_distinct(starts, count);
 }
@@ -404,6 +414,8 @@ static void count_repeated_batches(struct joining *joining)
                      !changes_nothing(joining->versions, &ops[moments[i].op]) &&
                      moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS;
         bool counts = again && !counted && joining->firsts[moments[i].op] == 0;
+        if (counts)
+            place_repeat(joining, moments[i - 1].op, moments[i].op);
         if (counts && (routine || completed_ns[moments[i - 1].op] < moments[i].at_ns)) {
             starts[joining->count - ++unsure] = before->invoke_ns;
         } else if (counts) {
@@ -447,8 +459,10 @@ static uint32_t count_perhaps_resent(struct joining *joining)
     uint32_t count = 0;
     for (size_t i = 1; i < joining->count; i++)
         if (are_alike(&moments[i - 1], &moments[i]) &&
-            may_be_resent(joining, moments[i - 1].op, &joining->ops[moments[i].op]))
+            may_be_resent(joining, moments[i - 1].op, &joining->ops[moments[i].op])) {
             starts[count++] = moments[i - 1].at_ns;
+            place_repeat(joining, moments[i - 1].op, moments[i].op);
+        }
     return count_distinct(starts, count);
 }
 
@@ -469,9 +483,11 @@ static uint32_t count_resent_after_reset(struct joining *joining)
     uint32_t count = 0;
     for (size_t i = 1; i < joining->count; i++) {
         const struct history_op *sent = &ops[moments[i - 1].op];
-        count += are_alike(&moments[i - 1], &moments[i]) && sent->maybe_read &&
-                 sent->outcome == HISTORY_OK &&
-                 moments[i].at_ns <= sent->return_ns + RTO_BACKOFF_NS;
+        if (are_alike(&moments[i - 1], &moments[i]) && sent->maybe_read &&
+            sent->outcome == HISTORY_OK && moments[i].at_ns <= sent->return_ns + RTO_BACKOFF_NS) {
+            count++;
+            place_repeat(joining, moments[i - 1].op, moments[i].op);
+        }
     }
     return count;
 }

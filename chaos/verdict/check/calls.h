@@ -35,6 +35,8 @@ struct calls {
     uint32_t first_repeated;   /* a try of the first of them */
     uint32_t perhaps_repeated; /* others: a version may be hidden, or a retry have another body */
     bool repeats_unknown;      /* the journal is too old to show a program's own retries */
+    /* Where any of these repeats went: to the Region of the earlier try, or to another. */
+    bool repeated_in_region, repeated_elsewhere;
 };
 
 /* Sets `maker`, `acked` and `twin` of the versions. `region_ids` are by Region index. */

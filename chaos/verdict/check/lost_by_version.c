@@ -471,6 +471,8 @@ void check_lost_by_version(const struct history *history, struct versions *versi
     *ret_losses = (struct missing_writes){.repeats_unknown = tracing.calls.repeats_unknown,
                                           .first_repeated = tracing.calls.first_repeated,
                                           .perhaps_repeated = tracing.calls.perhaps_repeated,
+                                          .repeated_in_region = tracing.calls.repeated_in_region,
+                                          .repeated_elsewhere = tracing.calls.repeated_elsewhere,
                                           .replaced_by_twins = tracing.replaced_by_twins};
     find_losses(&tracing, ret_losses, ret);
     find_self_refused(&tracing, ret_losses);

@@ -88,7 +88,8 @@ struct missing_writes {
     uint32_t question_count;
     bool grants_unknown;  /* a conditional write has met one from before the history */
     bool repeats_unknown; /* as in struct calls */
-    uint32_t first_repeated, perhaps_repeated; /* likewise */
+    uint32_t first_repeated, perhaps_repeated;   /* likewise */
+    bool repeated_in_region, repeated_elsewhere; /* likewise */
     /* Missing writes that were never acknowledged, because the retry failed its condition on the
      * version of the first try. A program may take that for success. The first is such a retry. */
     uint32_t self_refused, first_self_refused;

@@ -450,9 +450,10 @@ DOUBT(TABLE_EMPTIED,
 DOUBT(LOSSES_UNCOUNTED, "The losses could not be counted<: {why}>.", "Read the page's checks.")
 DOUBT(NOT_OF_WORKLOAD, "This workload has no figure {metric}<: {why}>.",
       "Choose a workload that has it, or your own program.")
-DOUBT(PERHAPS_REPEATED,
-      "A write without a full answer may have been sent again and carried out twice.",
-      "Give such writes a condition, or a ClientRequestToken.")
+DOUBT(PERHAPS_REPEATED, "A write got no full response, so both it and its retry< in another "
+      "Region{-elsewhere}> may have taken effect.", "Make such writes safe to repeat<, for example "
+      "by giving each operation its own item{-elsewhere}>.< Within one Region, use a condition or "
+      "a ClientRequestToken.{-in_region}>")
 DOUBT(READS_IN_DOUBT, "Tidemark cannot tell whether some reads were stale.",
       "Read single items, with GetItem.")
 DOUBT(NO_USER,

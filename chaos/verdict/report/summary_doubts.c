@@ -274,7 +274,6 @@ static void explain_homes(struct summary *summary, enum scenario_metric metric, 
 static const enum note_code plain_notes[RANGE_REASON_COUNT] = {
     [RANGE_DOWNTIME_UNSEEN] = NOTE_DOWNTIME_UNSEEN,
     [RANGE_MAYBE_READ] = NOTE_MAYBE_READ,
-    [RANGE_PERHAPS_REPEATED] = NOTE_PERHAPS_REPEATED,
     [RANGE_TRANSACTIONS_STRADDLE] = NOTE_TRANSACTIONS_STRADDLE,
     [RANGE_READS_IN_DOUBT] = NOTE_READS_IN_DOUBT,
     [RANGE_NO_STRONG_WRITE] = NOTE_NO_STRONG_WRITE,
@@ -302,6 +301,9 @@ static json_t *explain_reason(struct summary *summary, enum scenario_metric metr
         return explain_gaps(summary, metric);
     if (plain_notes[why] != 0)
         return note_add(summary, plain_notes[why]);
+    if (why == RANGE_PERHAPS_REPEATED)
+        return note_add(summary, NOTE_PERHAPS_REPEATED, outcome->missing.repeated_elsewhere,
+                        outcome->missing.repeated_in_region);
     if (why == RANGE_ITEMS_NOT_WRITTEN)
         return note_add(summary, NOTE_ITEMS_NOT_WRITTEN, outcome->failover.items.never);
     if (why == RANGE_WRITES_IN_DOUBT)

@@ -114,8 +114,12 @@ static void put_argument(struct filling *filling, const char *name, size_t len, 
     bool is_range = json_object_get(value, "at_least") != NULL;
     if (is_range || json_is_integer(value) || json_is_array(value))
         filling->one = is_one(value);
-    put_value(value, !commas, to);
-    if (is_range && begins && json_object_get(filling->note, "label") == NULL)
+    const json_t *most = json_object_get(value, "at_most");
+    bool is_subject = is_range && begins && json_object_get(filling->note, "label") == NULL;
+    bool from_zero = is_subject && json_is_integer(most) && json_get_number(value, "at_least") == 0;
+    buf_append_text(to, from_zero ? "up to " : "");
+    put_value(from_zero ? most : value, !commas, to);
+    if (is_subject)
         to->at[0] = (uint8_t)toupper(to->at[0]);
 }
 

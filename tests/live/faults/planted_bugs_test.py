@@ -36,7 +36,7 @@ def run(job):
     out = os.path.join(folder, f"{scenario}-{bug or 'sound'}")
     command = [TIDEMARK, "chaos", "run", scenario, "--out", out, "--quiet"] + (["--plant", bug] if bug else [])
     done = subprocess.run(command, capture_output=True, text=True, timeout=DEADLINE_S, check=False)
-    said = f"{bug or 'no bug'}: {done.stdout.splitlines()[0] if done.stdout else done.stderr[-2000:]}"
+    said = f"{bug or 'no bug'}: {done.stdout or done.stderr[-2000:]}"
     if bug is None:
         return (None if done.returncode in (PASS, SLOW) else f"exit code {done.returncode}"), said
     if done.returncode != WRONG:

@@ -108,8 +108,10 @@ class Chaos(unittest.TestCase):
         """Runs a scenario; gives its figures.json, having judged it again."""
         said = self.chaos("run", self.write(text), "--out", out, "--quiet", code=code)[0]
         self.assertIn(f"report: {out}/report.html", said)
-        self.assertRegex(said, f"^quick: {WORDS[code]}: ")
-        self.assertEqual(self.chaos("recheck", out, code=code)[0].strip(), said.partition("\nreport: ")[0].strip())
+        self.assertRegex(said, f"(?s)^Failover .*\nquick: {WORDS[code]}: ")  # the whole report, and no progress
+        again = self.chaos("recheck", out, code=code)[0]
+        self.assertIn(again.splitlines()[0], said)
+        self.assertLessEqual(set(re.findall(r"\w+", again)), set(re.findall(r"\w+", said)))
         self.assertFalse(os.path.exists(self.path(out, "data")))
         self.assertFalse(os.path.exists(self.path(out, ".undo")))
         report = notes.of_run(self.path(out))

@@ -198,9 +198,9 @@ class WhatTheLedgerLacks(unittest.TestCase):
             r"1 marked overwritten: .* reaches us-east-1\nsome writes have not reached all Regions"))
         self.cluster.heal_both(USA, EUROPE)
         self.cluster.command("wait", "converged")
-        self.assertRegex(self.cluster.command("conflicts"), r"^.* noticed in .*\n  kept .*\n  lost .*\n$")
+        self.assertRegex(self.cluster.command("conflicts"), r"^.* noticed in .*\n  kept .*\n  overwritten .*\n$")
         self.write_on_both_sides_of_a_cut("b")
-        self.assertRegex(self.cluster.command("conflicts"), r'\n  lost .*\n.* only: 1 acknowledged write\n.*"b"')
+        self.assertRegex(self.cluster.command("conflicts"), r'\n  overwritten .*\n.* only: 1 acknowledged write\n.*"b"')
 
     def test_rows_that_outlive_their_writes_have_the_reason_of_the_report(self):
         self.start(regions=REGIONS)  # the third has no replica, so it gets the rows without the writes

@@ -304,7 +304,7 @@ class Runs(unittest.TestCase):
         done = subprocess.run([TIDEMARK, "chaos", "run", folder / "late.json", "--out", folder / "out", "--quiet"],
                               capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, code, done)
-        self.assertRegex(done.stdout, "^late: wrong: " if code else "^late: pass: ")
+        self.assertRegex(done.stdout, "(?m)^late: wrong: " if code else "(?m)^late: pass: ")
         notes.check_explained(notes.of_run(folder / "out"))
         return notes.of_run(folder / "out"), done.stdout
 

@@ -265,10 +265,11 @@ void explore_report_notes(const json_t *report, struct buf *to)
     }
     uint64_t retrying_ms = json_get_whole(report, "retrying_ms");
     if (retrying_ms >= RETRYING_TOLD_MS)
-        buf_printf(to,
-                   "%sThe SDK spent %s on retries at a dead Region. AWS_MAX_ATTEMPTS=2 in the "
-                   "environment shortens that.",
-                   separator, text_duration(retrying_ms * 1000000).text);
+        buf_printf(
+            to,
+            "%sThe SDK spent %s on retries at a dead or failing Region. AWS_MAX_ATTEMPTS=2 in the "
+            "environment shortens that.",
+            separator, text_duration(retrying_ms * 1000000).text);
 }
 
 void explore_report_words(const json_t *words, struct buf *to)

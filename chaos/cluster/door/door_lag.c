@@ -54,8 +54,8 @@ struct delivery {
 
 static bool can_call(const struct region_process *region)
 {
-    return region->state == REGION_RUNNING && !region->witness &&
-           cluster_interruption(region->cluster) == NULL;
+    return (region->state == REGION_RUNNING || region->state == REGION_STARTING) &&
+           !region->witness && cluster_interruption(region->cluster) == NULL;
 }
 
 static void put_json(struct region_calls *calls, struct region_process *region, const char *path,

@@ -23,6 +23,7 @@ void door_trace_forget_items(struct door_trace *trace)
     json_decref(steal(&trace->writers));
     json_decref(steal(&trace->expected));
     json_decref(steal(&trace->sample_keys));
+    json_decref(steal(&trace->emptied));
     json_decref(steal(&trace->untold_body));
     trace->untold = NULL;
 }
@@ -32,7 +33,6 @@ void door_trace_restart(struct door_trace *trace, bool traces)
     door_trace_forget_items(trace);
     json_decref(trace->open);
     json_decref(trace->failing);
-    json_decref(trace->emptied);
     json_decref(trace->created);
     json_decref(trace->creations);
     json_decref(trace->schemas);

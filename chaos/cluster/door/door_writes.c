@@ -72,12 +72,12 @@ static void notice_unnamed(struct door_writes *writes, const struct door_trace *
 
 /* ---- Conflicts ---- */
 
-/* Returns a number that rises whenever a Region dies. */
+/* Returns a number that changes whenever a Region dies or is paused. */
 static uint64_t count_failures(struct cluster *cluster)
 {
     uint64_t count = 0;
     cluster_each(region, cluster)
-        count += region->starts - (region->process != NULL);
+        count += region->starts - (region->process != NULL && region->state != REGION_PAUSED);
     return count;
 }
 

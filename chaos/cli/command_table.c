@@ -596,6 +596,7 @@ const struct command command_table[] = {
               MEMBER(explore.results)},
              {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
              {"strict", NULL, "Hazards fail the search too", MEMBER(explore.strict)},
+             {"quiet", NULL, "Print no progress", MEMBER(explore.quiet), .letter = 'q'},
              {"depth", "N", "At most N faults in one run (default: 1)", MEMBER(explore.depth),
               .low = 1, .high = STORY_STEPS_MAX, .initial = 1},
              {"runs", "N", "Try no further story after N runs, not counting those that follow up a "

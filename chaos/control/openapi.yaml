@@ -921,6 +921,7 @@ routes:
         accept: {type: string, description: "The text of a file of accepted findings, of at most 256 KiB."}
         test: {type: string, description: "The test's name for `accept`, if the search runs one test."}
         strict: {type: boolean, description: A hazard fails the search.}
+        count_calls: {type: boolean, description: "At the end, run each test of a finding alone, for its `call_count`."}
         restarts:
           type: boolean
           description: The caller can kill the program and start it again. The fault `crash` needs that.
@@ -978,6 +979,11 @@ routes:
           type: array
           items: {type: string}
           description: Run only these groups of tests. They come from `group` in earlier results.
+        tests:
+          type: array
+          items: {type: string}
+          description: With `only`, it is enough to run these tests of the groups. Without, run this one test alone, so
+            that its calls can be counted. If you cannot, run nothing, and send only the end `passed`.
     errors:
       409: No search is under way, or the last run has no result yet.
       500: The reset has failed.
@@ -1034,6 +1040,7 @@ routes:
               name: {type: string, description: It is the same in each run. The report keeps 400 bytes of it.}
               message: {type: string, description: The test's own message.}
               timed_out: {type: boolean, description: The runner has ended it. Under a wide story that is no failure.}
+              alone: {type: boolean, description: It is worth rerunning without the other tests of its group.}
               group: {type: string, description: "The test's file, class or package, if the caller can run that alone."}
     answer: {$ref: "#/components/schemas/SearchProgress"}
     errors:
@@ -4062,6 +4069,16 @@ components:
             properties:
               id: {type: string, description: "That of a finding, or `-` for tests that fail without a fault."}
               tests: {type: array, items: {$ref: "#/components/schemas/SearchTest"}, description: The accepted tests.}
+        hung:
+          type: array
+          description: "Of the command: the first 20 stories of each job whose run was killed because it did not end."
+          items:
+            type: object
+            required: [story, running]
+            properties:
+              story: {type: string, description: It is empty for a run without a fault.}
+              running: {type: array, items: {type: string}, description: "The tests that had not ended, if known."}
+              output: {type: string, description: The file with the run's output.}
         accept_unmatched: {type: array, items: {type: string}, description: The lines of `accept` that matched nothing.}
 
     SearchCoverage:
@@ -4107,6 +4124,7 @@ components:
       properties:
         name: {type: string, description: Its name for `accept`.}
         said: {type: string, description: Its own message.}
+        call_count: {type: integer, description: "Its calls that the finding's fault applies to, if two runs agree."}
 
     SearchFinding:
       description: One run of a search, which stands for all with the same kinds of faults at calls of the same shapes.
@@ -4124,6 +4142,7 @@ components:
           type: array
           items: {$ref: "#/components/schemas/SearchTest"}
           description: The tests that have failed and are not accepted, if they are known.
+        call_count: {type: integer, description: "As that of a test, for a program that names no tests."}
         also_said: {type: array, items: {type: string}, description: Up to five other messages of calls that fail alike.}
         output: {type: string, description: "Of the command: the file with the run's output."}
         remedy: {type: string, description: What usually helps.}

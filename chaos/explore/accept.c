@@ -5,13 +5,23 @@
 #include "chaos/base/text/text.h"
 #include "chaos/explore/story.h"
 #include "conflict/base/alloc.h"
+#include "region/api/json/json.h"
 #include "region/item/item.h"
 
 #define BLANKS " \t"
+enum { COUNT_DIGITS_MAX = 9 };
 
 static bool is_id(const char *text)
 {
     return strcmp(text, ACCEPT_PLAIN_ID) == 0 || story_is_id(bytes_text(text));
+}
+
+/* Returns the lines of an id, which is added if it is new. */
+static json_t *lines_of(struct accept *accept, const char *id)
+{
+    if (!accept_has_id(accept, id))
+        json_object_set_new(accept->ids, id, json_object());
+    return json_object_get(accept->ids, id);
 }
 
 bool accept_read(struct bytes text, struct buf *error, struct accept *ret)
@@ -37,10 +47,9 @@ bool accept_read(struct bytes text, struct buf *error, struct accept *ret)
                              "line %u: expected the id of a finding, such as "
                              "stale-read@0123456789ab, or - for a test that fails without a fault",
                              number);
-        if (!accept_has_id(ret, id))
-            json_object_set_new(ret->ids, id, json_object());
-        json_object_set_new(json_object_get(ret->ids, id),
-                            line != NULL ? line + strspn(line, BLANKS) : "", json_false());
+        char *whole cleanup(text_release) =
+            line != NULL ? text_new("%s %s", id, line + strspn(line, BLANKS)) : xstrdup(id);
+        json_object_set_new(lines_of(ret, id), whole, json_false());
     }
     return true;
 }
@@ -48,6 +57,7 @@ bool accept_read(struct bytes text, struct buf *error, struct accept *ret)
 void accept_deinit(struct accept *accept)
 {
     json_decref(steal(&accept->ids));
+    json_decref(steal(&accept->renamed));
 }
 
 bool accept_has_id(const struct accept *accept, const char *id)
@@ -65,15 +75,54 @@ static bool is_only(const char *rest, const char *word)
            ((reason > end || *word == 0) && *reason == '#' && strchr(BLANKS, reason[1]) != NULL);
 }
 
-static bool names_test(const char *rest, const char *test)
+/* Returns the part of a line behind its id. */
+static const char *rest_of(const char *line)
 {
-    return is_only(rest, "") || is_only(rest, "*") || is_only(rest, test);
+    const char *blank = strchr(line, ' ');
+    return blank != NULL ? blank + 1 : "";
+}
+
+/* Reads a count that only a reason may follow. 0: the text is something else. */
+static uint32_t read_count(const char *text)
+{
+    if (strncmp(text, ACCEPT_COUNT_MARK, strlen(ACCEPT_COUNT_MARK)) != 0)
+        return 0;
+    text += strlen(ACCEPT_COUNT_MARK);
+    size_t len = strspn(text, "0123456789");
+    uint32_t count = 0;
+    for (size_t i = 0; i < len && len <= COUNT_DIGITS_MAX; i++)
+        count = 10 * count + (uint32_t)(text[i] - '0');
+    return is_only(text + len, "]") ? count : 0;
+}
+
+uint32_t accept_line_count(const char *line, struct buf *test)
+{
+    for (const char *rest = rest_of(line), *at = rest; *at != 0; at++) {
+        if (read_count(at) == 0)
+            continue;
+        buf_append(test, rest, (size_t)(at - rest));
+        return read_count(at);
+    }
+    return 0;
+}
+
+static bool has_name(const char *line, const char *name)
+{
+    const char *rest = rest_of(line);
+    return is_only(rest, name) ||
+           (strncmp(rest, name, strlen(name)) == 0 && read_count(rest + strlen(name)) > 0);
+}
+
+static bool accepts(const char *line, const json_t *matched, const char *test)
+{
+    return !json_is_null(matched) &&
+           (has_name(line, "") || has_name(line, "*") || has_name(line, test));
 }
 
 bool accept_has_line(const struct accept *accept, const char *id, const char *test)
 {
-    json_each_member(rest, matched, json_object_get(accept->ids, id))
-        if (names_test(rest, test))
+    json_each_member(line, matched, json_object_get(accept->ids, id))
+        if (accepts(line, matched, test))
             return true;
     return false;
 }
@@ -82,7 +131,7 @@ static bool match_lines(json_t *lines, const char *test)
 {
     bool accepted = false;
     for (void *at = json_object_iter(lines); at != NULL; at = json_object_iter_next(lines, at))
-        if (names_test(json_object_iter_key(at), test))
+        if (accepts(json_object_iter_key(at), json_object_iter_value(at), test))
             accepted = json_object_iter_set_new(lines, at, json_true()) == 0;
     return accepted;
 }
@@ -94,14 +143,42 @@ bool accept_match(struct accept *accept, const char *id, const char *test)
     return match_lines(json_object_get(accept->ids, id), test) || by_kind;
 }
 
+void accept_rename(struct accept *accept, uint64_t old_shape, uint64_t shape)
+{
+    struct buf old cleanup(buf_deinit) = {0}, present cleanup(buf_deinit) = {0};
+    if (old_shape == shape || json_object_size(accept->ids) == 0)
+        return;
+    shape_write(old_shape, &old);
+    shape_write(shape, &present);
+    if (accept->renamed == NULL)
+        accept->renamed = json_object();
+    if (json_object_get(accept->renamed, buf_text(&old)) != NULL)
+        return;
+    json_object_set_new(accept->renamed, buf_text(&old), json_true());
+    json_t *before cleanup(json_release) = json_copy(accept->ids);
+    json_each_member(id, lines, before) {
+        if (strstr(id, buf_text(&old)) == NULL)
+            continue;
+        char *new_id cleanup(text_release) = xstrdup(id);
+        for (char *at = new_id; (at = strstr(at, buf_text(&old))) != NULL; at += SHAPE_DIGITS)
+            memcpy(at, present.at, SHAPE_DIGITS);
+        json_object_update(lines_of(accept, new_id), lines);
+        json_object_del(accept->ids, id);
+    }
+}
+
+void accept_revoke(struct accept *accept, const char *id, const char *line)
+{
+    json_object_set_new(json_object_get(accept->ids, id), line, json_null());
+}
+
 json_t *accept_unmatched(const struct accept *accept, const char *test)
 {
     json_t *unmatched = json_array();
     json_each_member(id, lines, accept->ids) {
-        json_each_member(rest, matched, lines) {
-            if (json_is_false(matched) && (test == NULL || (*test != 0 && is_only(rest, test))))
-                json_array_append_new(unmatched,
-                                      json_sprintf("%s%s%s", id, *rest ? " " : "", rest));
+        json_each_member(line, matched, lines) {
+            if (!json_is_true(matched) && (test == NULL || (*test != 0 && has_name(line, test))))
+                json_array_append_new(unmatched, json_string(line));
         }
     }
     return unmatched;

@@ -2,7 +2,8 @@
 /* Decides which part of a suite to rerun for a failure. A group is the file, class or package of a
  * test, which the runner can run alone. A test may depend on tests outside its group, so the
  * callers check that the groups pass without the fault and fail with it. If not, those tests get
- * the whole suite from then on. */
+ * the whole suite from then on. Tests that the runner has marked `alone` are first tried without
+ * the rest of their groups. */
 
 #include "chaos/explore/planner_internal.h"
 #include "conflict/base/alloc.h"
@@ -15,10 +16,13 @@ void groups_learn(struct planner *planner, const struct planner_result *result)
         const char *name = json_get_text(test, "name");
         if (result->passed_count > 0 && json_object_get(planner->groups, name) == NULL)
             json_object_set(planner->groups, name, json_object_get(test, "group"));
+        if (json_object_get(planner->alone, name) == NULL)
+            json_object_set(planner->alone, name, json_object_get(test, "alone"));
     }
 }
 
-json_t *groups_of(const struct planner *planner, json_t *failures)
+/* Returns the groups of these tests; the caller's. NULL: they need the whole suite. */
+static json_t *groups_of(const struct planner *planner, json_t *failures)
 {
     json_t *known cleanup(json_release) = json_object();
     json_t *groups cleanup(json_release) = json_array();
@@ -40,10 +44,22 @@ bool groups_exist(const struct planner *planner, json_t *failures)
     return groups != NULL;
 }
 
+void groups_select(struct planner *planner, json_t *failures, bool wide)
+{
+    json_t *tests cleanup(json_release) = json_array();
+    json_each_member(name, message, failures)
+        if (json_get_flag(planner->alone, name))
+            json_array_append_new(tests, json_string(name));
+    planner->only = groups_of(planner, failures);
+    if (wide && planner->only != NULL && json_array_size(tests) == json_object_size(failures))
+        planner->tests = steal(&tests);
+}
+
 void groups_give_up(struct planner *planner, json_t *failures)
 {
     json_each_member(name, message, failures)
-        json_object_set_new(planner->groups, name, json_null());
+        json_object_set_new(planner->tests != NULL ? planner->alone : planner->groups, name,
+                            json_null());
 }
 
 bool groups_behave(const struct planner *planner, const struct run *run, json_t *failures)

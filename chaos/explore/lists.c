@@ -49,12 +49,26 @@ bool lists_count(struct lists *lists, enum explore_list list, const char *id,
     return true;
 }
 
+static bool both_name_tests(const json_t *one, const json_t *other)
+{
+    return json_array_size(json_object_get(one, "tests")) > 0 &&
+           json_array_size(json_object_get(other, "tests")) > 0;
+}
+
+/* A finding also takes the tests of an unconfirmed failure with its id, whichever comes first. */
 void lists_add(struct lists *lists, enum explore_list list, json_t *entry,
                const struct story *story)
 {
     const char *id = json_get_text(entry, "id");
-    if (list == EXPLORE_FINDINGS)
+    if (list == EXPLORE_UNSTEADY &&
+        both_name_tests(entry, json_object_get(lists->of[EXPLORE_FINDINGS], id)))
+        list = EXPLORE_FINDINGS;
+    if (list == EXPLORE_FINDINGS) {
+        const json_t *unsteady = json_object_get(lists->of[EXPLORE_UNSTEADY], id);
+        if (both_name_tests(entry, unsteady))
+            explore_report_join(entry, unsteady);
         json_object_del(lists->of[EXPLORE_UNSTEADY], id);
+    }
     if (lists_count(lists, list, id, story)) {
         explore_report_join(json_object_get(lists->of[list], id), entry);
     } else {

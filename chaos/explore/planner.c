@@ -26,6 +26,8 @@ struct planner *planner_new(const struct planner_options *options)
                                 .phase = options->replay.count > 0 ? ONLY_REPLAY : FIRST_PLAIN,
                                 .spent = PLAIN_RUNS,
                                 .groups = json_object(),
+                                .alone = json_object(),
+                                .seen = json_object(),
                                 .failing = json_object(),
                                 .outcomes = json_object(),
                                 .notes = json_array(),
@@ -38,9 +40,9 @@ struct planner *planner_new(const struct planner_options *options)
 
 void planner_free(struct planner *planner)
 {
-    json_t *owned[] = {planner->failing, planner->outcomes,    planner->notes,
-                       planner->slow,    planner->groups,      planner->only,
-                       planner->problem, planner->problem_said};
+    json_t *owned[] = {planner->failing, planner->outcomes, planner->notes,   planner->slow,
+                       planner->groups,  planner->only,     planner->problem, planner->problem_said,
+                       planner->tests,   planner->alone,    planner->counts,  planner->seen};
     for (size_t i = 0; i < array_len(owned); i++)
         json_decref(owned[i]);
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
@@ -103,6 +105,8 @@ static bool take_story(struct planner *planner)
         return false;
     if (planner->out_of_time)
         return planner_take_unplaced(planner);
+    if (counts_take_accepted(planner))
+        return true;
     while (!planner_take_wide(planner) && !planner_take_unmet(planner) &&
            !planner_take_overtaken(planner) && !take_single(planner)) {
         if (!planner->options.all || planner->at_added)
@@ -116,11 +120,12 @@ static bool take_story(struct planner *planner)
 const struct story *planner_next(struct planner *planner, bool out_of_time)
 {
     json_decref(steal(&planner->only));
+    json_decref(steal(&planner->tests));
     planner->wide = NULL;
     planner->is_planned = planner->overtaking.running = false;
     planner->out_of_time = out_of_time;
     planner->story = planner->phase == ONLY_REPLAY ? planner->options.replay : (struct story){0};
-    if (planner->phase == SEARCHING && !take_story(planner))
+    if (planner->phase == SEARCHING && !take_story(planner) && !counts_take_found(planner))
         planner->phase = OVER;
     if (planner->phase >= SHORTENING && planner->phase <= SECOND_REPLAY)
         trial_next(planner);
@@ -131,6 +136,11 @@ const struct story *planner_next(struct planner *planner, bool out_of_time)
 json_t *planner_only(const struct planner *planner)
 {
     return planner->only;
+}
+
+json_t *planner_tests(const struct planner *planner)
+{
+    return planner->tests;
 }
 
 /* ---- Runs without a fault ---- */
@@ -184,8 +194,18 @@ static void record_first_runs(struct planner *planner, const struct trace *trace
     plan(planner, trace);
     planner_add_conflicts(planner, &planner->plain.first);
     planner_add_conflicts(planner, &planner->plain.trace);
+    counts_init(planner);
     if (planner->points == 0 && planner->coverage.target_count == 0)
         give_up(planner, json_string("The two runs without a fault share no call."), result);
+}
+
+/* Whether no call has succeeded. A test that passes may expect a failed condition. */
+static bool has_only_errors(const struct run *run)
+{
+    calls_each(call, &run->trace)
+        if (call->fits != 0 && json_array_size(run->result->tests) == 0)
+            return false;
+    return !trace_has_success(&run->trace);
 }
 
 /* The search goes on without the tests that fail, if the runner has named them and others pass. */
@@ -213,6 +233,9 @@ static void record_plain(struct planner *planner, const struct run *run)
                 json_string(run->trace.requests == 0
                                 ? "The program sent no request to the front door."
                                 : "The program made no call on items that a fault could strike."),
+                result);
+    else if (planner->phase <= SECOND_PLAIN && has_only_errors(run))
+        give_up(planner, json_string("No call on an item succeeded, even without a fault."),
                 result);
     if (planner->phase == OVER)
         return;
@@ -434,17 +457,24 @@ void planner_record(struct planner *planner, const struct trace *trace,
     struct run run = {plain_settle(&planner->plain, &planner->story, trace), result,
                       .failures = json_object()};
     check(planner->phase != OVER);
-    planner->runs++;
+    bool counts = planner->tests != NULL && planner->only == NULL;
+    planner->runs += !counts || result->tests != NULL; /* the runner may skip such a run */
+    calls_each(call, trace) {
+        accept_rename(&planner->options.accept, call->literal_named_shape, call->named_shape);
+        accept_rename(&planner->options.accept, call->literal_keyed_shape, call->keyed_shape);
+    }
     planner->retrying_ns += trace->retrying_ns;
     find_failures(planner, &run);
     follow_story(&planner->story, trace, &run);
     meet_targets(planner, trace, &run);
     groups_learn(planner, result);
-    if (planner->only == NULL) {
+    if (planner->only == NULL && !counts) {
         planner->whole_runs++;
         planner->whole_ms += result->ms;
     }
-    if (planner->story.count == 0 && planner->only == NULL)
+    if (counts)
+        counts_record(planner, &run);
+    else if (planner->story.count == 0 && planner->only == NULL)
         record_plain(planner, &run);
     else if (planner->phase == ONLY_REPLAY)
         record_replay(planner, &run);

@@ -24,6 +24,7 @@ struct planner_options {
     bool all;                    /* the group `all` was chosen */
     bool restarts;               /* each run is a new process, and so has new clients */
     bool strict;                 /* a hazard fails the search */
+    bool count_calls;            /* run each test of a finding alone, for its accepted line */
     struct accept accept;        /* the planner takes a copy */
     const char *test;            /* the name of the only test, borrowed; NULL: a whole program */
     struct story replay;         /* with steps: the only run; its texts are borrowed */
@@ -42,8 +43,8 @@ const char *planner_end_name(enum planner_end end);
 struct planner_result {
     enum planner_end end;
     const char *message; /* the test's own; UTF-8; may be empty */
-    /* The failed tests, each {name, message, timed_out, group}. NULL: the runner has not named
-     * them. */
+    /* The failed tests, each {name, message, timed_out, group, alone}. NULL: the runner has not
+     * named them. */
     const json_t *tests;
     uint64_t passed_count; /* of the tests */
     bool quota_spent;      /* so many retries have failed that an SDK may make no more */
@@ -60,6 +61,9 @@ void planner_free(struct planner *planner);
 const struct story *planner_next(struct planner *planner, bool out_of_time);
 /* The groups of tests to run with that story, borrowed. NULL: the whole program. */
 json_t *planner_only(const struct planner *planner);
+/* The names of the tests to run, borrowed. With groups, these are enough to run of them. Without,
+ * it is one test that must run alone. NULL: all tests. */
+json_t *planner_tests(const struct planner *planner);
 /* The outcome of the story that planner_next gave last. Copies what it keeps. */
 void planner_record(struct planner *planner, const struct trace *trace,
                     const struct planner_result *result);

@@ -50,6 +50,7 @@ struct planner {
     enum phase phase;
     struct story story; /* of the present run */
     json_t *only;       /* its groups; NULL: the whole program */
+    json_t *tests;      /* as planner_tests */
     bool is_planned;    /* it is from the agenda */
     /* The runs that count against the budget. Those that follow a failure do not, so a search tries
      * the same stories whether or not its findings are accepted. */
@@ -74,7 +75,12 @@ struct planner {
     uint32_t sample;   /* after that: the present call of the last shape in `aimed` */
 
     json_t *groups;            /* of each failed test; JSON's null if it needs the whole suite */
+    json_t *alone;             /* of each failed test: whether to rerun it without its group */
     struct plain groups_plain; /* the present round's groups without a fault */
+
+    json_t
+        *counts; /* by test: the counts of each of its runs; JSON's null if it cannot run alone */
+    bool counts_checked; /* those of all accepted lines */
 
     struct plain plain;
     json_t *failing; /* the failures of the runs without a fault */
@@ -87,6 +93,7 @@ struct planner {
 
     struct suspect suspect;  /* on trial */
     struct suspect fallback; /* the wide story, while one of its calls is on trial */
+    json_t *seen;            /* the failures of any of the trial's runs with the fault */
     uint64_t shape;          /* that the wide story of the trial borrows */
     bool trial_in_groups;
     struct plain trial_plain; /* those groups without a fault */
@@ -142,12 +149,25 @@ void planner_meet_overtaken(struct planner *planner, uint64_t shape);
 /* ---- groups.c ---- */
 
 void groups_learn(struct planner *planner, const struct planner_result *result);
-/* Returns the groups of these tests; the caller's. NULL: they need the whole suite. */
-json_t *groups_of(const struct planner *planner, json_t *failures);
+/* Limits the next run to the groups of these tests. To follow up a wide story, it also limits the
+ * run to the tests themselves if it can. Other stories number their calls among all tests. */
+void groups_select(struct planner *planner, json_t *failures, bool wide);
 bool groups_exist(const struct planner *planner, json_t *failures);
 /* Whether a run of groups was as in the suite: no failure without a fault, and these with one. */
 bool groups_behave(const struct planner *planner, const struct run *run, json_t *failures);
+/* Widens later runs of these tests: to their groups if they ran alone, or else to the suite. */
 void groups_give_up(struct planner *planner, json_t *failures);
+
+/* ---- counts.c ---- */
+
+/* Follows the second run. */
+void counts_init(struct planner *planner);
+/* Both set a run of one test: of an accepted line, and of a finding. False: none is left. */
+bool counts_take_accepted(struct planner *planner);
+bool counts_take_found(struct planner *planner);
+void counts_record(struct planner *planner, const struct run *run);
+/* Adds the counts to the report's entries, and notes on the accepted lines. */
+void counts_write(const struct planner *planner, json_t *report);
 
 /* ---- trial.c ---- */
 

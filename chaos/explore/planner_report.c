@@ -192,6 +192,7 @@ json_t *planner_report(const struct planner *planner)
         json_object_set_new(report, "lag_ms", json_integer(options->lag_ms));
     add_counts(planner, report);
     lists_write(&planner->lists, report);
+    counts_write(planner, report);
     add_coverage(planner, report);
     add_unconfirmed(&planner->suspect, report);
     for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++)

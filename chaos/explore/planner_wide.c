@@ -67,7 +67,7 @@ bool planner_take_wide(struct planner *planner)
     planner->wide = best;
     planner->story = wide_next(best);
     if (wide_is_in_round(best) && best->in_groups)
-        planner->only = groups_of(planner, best->failures);
+        groups_select(planner, best->failures, true);
     return true;
 }
 
@@ -163,7 +163,7 @@ bool planner_take_unplaced(struct planner *planner)
 static bool may_use_groups(struct planner *planner, const struct run *run)
 {
     const struct wide *wide = planner->wide;
-    if (wide->step != WIDE_GROUPS_PLAIN && wide->step != WIDE_GROUPS_FAIL)
+    if (!wide_tries_groups(wide))
         return groups_exist(planner, run->failures);
     if (wide->step == WIDE_GROUPS_PLAIN) {
         plain_deinit(&planner->groups_plain);
@@ -187,6 +187,10 @@ static enum wide_verdict tell_wide(struct planner *planner, const struct run *ru
                             .hung = run->result->end == PLANNER_TIMED_OUT,
                             .has_groups = may_use_groups(planner, run),
                             .coverage = &planner->coverage};
+    if (wide_tries_groups(wide) && !seen.has_groups && planner->tests != NULL) {
+        wide->step = WIDE_GROUPS_PLAIN; /* again, with the whole groups */
+        return WIDE_NOTHING;
+    }
     calls_each(call, &run->trace) {
         if (call->struck != NULL && shapes_has(&planner->plain.steady, call->shape))
             shapes_append(&seen.struck, call->shape);
@@ -230,7 +234,7 @@ void planner_record_wide(struct planner *planner, const struct run *run)
 {
     struct wide *wide = planner->wide;
     struct suspect *round = &planner->rounds[wide->kind];
-    uint64_t shape;
+    uint64_t shape = 0;
     planner->wide_kinds |= 1u << wide->kind;
     if (!wide_is_in_round(wide))
         begin_round(planner, run);

@@ -79,14 +79,20 @@ bool explore_report_warns(const json_t *report)
            json_get_whole(json_object_get(report, "coverage"), "excused") > 0;
 }
 
-/* Without a test, the line accepts the id in all tests. */
-static void add_accept_lines(const char *id, const json_t *tests, json_t *lines)
+/* Without a test, the line accepts the id in all tests. `entry` is NULL for tests that fail without
+ * a fault. */
+static void add_accept_lines(const json_t *entry, const json_t *tests, json_t *lines)
 {
+    const char *id = entry != NULL ? json_get_text(entry, "id") : ACCEPT_PLAIN_ID;
     for (size_t i = 0; id != NULL && (i == 0 || i < json_array_size(tests)); i++) {
         struct buf line cleanup(buf_deinit) = {0};
+        const json_t *test = json_array_get(tests, i);
+        json_int_t count = json_get_integer(test != NULL ? test : entry, "call_count");
         char *raw cleanup(text_release) =
-            text_new("%s %s", id, json_get_text_or(json_array_get(tests, i), "name", "*"));
+            text_new("%s %s", id, json_get_text_or(test, "name", "*"));
         text_line(bytes_text(raw), ACCEPT_BYTES_MAX, &line);
+        if (count > 0)
+            buf_printf(&line, ACCEPT_COUNT_MARK "%lld]", count);
         json_object_set_new(lines, buf_text(&line), json_true());
     }
 }
@@ -96,9 +102,9 @@ json_t *explore_report_accept_lines(const json_t *report)
     json_t *lines = json_object(), *failing = json_object_get(report, "failing");
     for (enum explore_list list = 0; list < EXPLORE_LIST_COUNT; list++)
         json_each(entry, fails_search(report, list) ? list_of(report, list) : NULL)
-            add_accept_lines(json_get_text(entry, "id"), json_object_get(entry, "tests"), lines);
+            add_accept_lines(entry, json_object_get(entry, "tests"), lines);
     if (json_array_size(failing) > 0)
-        add_accept_lines(ACCEPT_PLAIN_ID, failing, lines);
+        add_accept_lines(NULL, failing, lines);
     return lines;
 }
 
@@ -190,6 +196,21 @@ void explore_report_untried(const json_t *report, struct buf *to)
                    text_count(untried).text);
 }
 
+static void note_hung(const json_t *report, json_t *notes)
+{
+    json_each(run, json_object_get(report, "hung")) {
+        struct buf text cleanup(buf_deinit) = {0};
+        const char *story = json_get_text_or(run, "story", "");
+        buf_printf(&text, "A run with %s hung, and was killed.", *story != 0 ? story : "no fault");
+        json_each(name, json_object_get(run, "running"))
+            if (json_is_string(name) && name_at < EXPLORE_TESTS_SHOWN_MAX)
+                buf_printf(&text, "\nstill running: %s", json_string_value(name));
+        if (json_get_text(run, "output") != NULL)
+            buf_printf(&text, "\noutput: %s", json_get_text(run, "output"));
+        json_array_append_new(notes, json_string(buf_text(&text)));
+    }
+}
+
 static void note_accepted(const json_t *report, json_t *notes)
 {
     size_t findings = 0, tests = 0;
@@ -249,6 +270,7 @@ void explore_report_notes(const json_t *report, struct buf *to)
     explore_coverage_notes(report, notes);
     note_accepted(report, notes);
     json_array_extend(notes, json_object_get(report, "notes"));
+    note_hung(report, notes);
     note_unfitted(report, notes);
     json_each(note, notes) {
         buf_append_text(to, separator);
@@ -343,12 +365,12 @@ static void put_tests(const json_t *tests, const char *indent, const char *lead_
                    text_counted(count - EXPLORE_TESTS_SHOWN_MAX, "more test").text);
 }
 
-static void put_accept_lines(const char *id, const json_t *tests, const char *indent,
+static void put_accept_lines(const json_t *entry, const json_t *tests, const char *indent,
                              struct buf *to)
 {
     json_t *lines cleanup(json_release) = json_object();
     size_t count = 0;
-    add_accept_lines(id, tests, lines);
+    add_accept_lines(entry, tests, lines);
     json_each_member(line, flag, lines)
         if (++count <= EXPLORE_TESTS_SHOWN_MAX)
             buf_printf(to, "%saccept: %s  # reason\n", indent, line);
@@ -360,7 +382,7 @@ static void put_accept_lines(const char *id, const json_t *tests, const char *in
 static void put_finding(const json_t *report, const json_t *finding, enum explore_list list,
                         const char *indent, struct buf *to)
 {
-    const char *lead_in = explore_report_lead_in(finding), *id = json_get_text(finding, "id");
+    const char *lead_in = explore_report_lead_in(finding);
     const json_t *again = json_object_get(finding, "again");
     const json_t *tests = json_object_get(finding, "tests");
     put_lines(json_get_text_or(finding, "text", ""), indent, to);
@@ -389,7 +411,7 @@ static void put_finding(const json_t *report, const json_t *finding, enum explor
         put_entry(indent, "story:", json_get_text(finding, "story"), to);
     }
     if (fails_search(report, list))
-        put_accept_lines(id, tests, indent, to);
+        put_accept_lines(finding, tests, indent, to);
 }
 
 static void put_failing(const json_t *report, struct buf *to)
@@ -397,7 +419,7 @@ static void put_failing(const json_t *report, struct buf *to)
     const json_t *tests = json_object_get(report, "failing");
     buf_append_text(to, "These tests fail without a fault, so the search has left them out:\n");
     put_tests(tests, "   ", "The test said:", to);
-    put_accept_lines(ACCEPT_PLAIN_ID, tests, "   ", to);
+    put_accept_lines(NULL, tests, "   ", to);
 }
 
 static void put_problem(const json_t *report, struct buf *to)

@@ -145,6 +145,8 @@ void explore_report_add(json_t *sum, const json_t *report)
             json_object_set(sum, of_problem[i], json_object_get(report, of_problem[i]));
     add_new(array_of(sum, "notes"), json_object_get(report, "notes"), NULL);
     add_new(array_of(sum, "failing"), json_object_get(report, "failing"), "name");
+    if (json_object_get(report, "hung") != NULL)
+        add_new(array_of(sum, "hung"), json_object_get(report, "hung"), "story");
     add_entries(array_of(sum, "accepted"), json_object_get(report, "accepted"));
     keep_unmatched(sum, report);
     explore_coverage_add(sum, report);

@@ -70,20 +70,21 @@ bool search_read(json_t *body, struct buf *error, struct search *ret)
     json_int_t depth = 1, runs = PLANNER_RUNS_DEFAULT, time_ms = SEARCH_TIME_MS_DEFAULT;
     json_int_t shard = 0, shard_count = 1, lag_ms = PLANNER_LAG_MS_DEFAULT;
     const char *replay = NULL, *accept = "", *test = NULL;
-    int restarts = 0, strict = 0;
+    int restarts = 0, strict = 0, count_calls = 0;
     json_error_t mistake;
     *ret = (struct search){0};
     if (body != NULL &&
         json_unpack_ex(body, &mistake, JSON_STRICT,
-                       "{s?o, s?I, s?I, s?I, s?{s:I, s:I}, s?s, s?b, s?o, s?s, s?s, s?b, s?I}",
+                       "{s?o, s?I, s?I, s?I, s?{s:I, s:I}, s?s, s?b, s?o, s?s, s?s, s?b, s?I, s?b}",
                        "faults", &faults, "depth", &depth, "runs", &runs, "time_ms", &time_ms,
                        "shard", "index", &shard, "count", &shard_count, "replay", &replay,
                        "restarts", &restarts, "again", &again, "accept", &accept, "test", &test,
-                       "strict", &strict, "lag_ms", &lag_ms) != 0)
-        return text_fail(error,
-                         "expected an object with some of faults, depth, runs, time_ms, shard, "
-                         "replay, restarts, again, accept, test, strict and lag_ms: %s",
-                         mistake.text);
+                       "strict", &strict, "lag_ms", &lag_ms, "count_calls", &count_calls) != 0)
+        return text_fail(
+            error,
+            "expected an object with some of faults, depth, runs, time_ms, shard, "
+            "replay, restarts, again, accept, test, strict, count_calls and lag_ms: %s",
+            mistake.text);
     if (!read_kinds(faults, restarts, error, options) ||
         !is_within("depth", depth, 1, STORY_STEPS_MAX, error) ||
         !is_within("runs", runs, 1, SEARCH_RUNS_MAX, error) ||
@@ -102,6 +103,7 @@ bool search_read(json_t *body, struct buf *error, struct search *ret)
         return text_fail(error, "the fault crash kills the program, so it needs the command "
                                 "`tidemark explore`");
     options->restarts = restarts;
+    options->count_calls = count_calls;
     options->strict = strict;
     options->lag_ms = (uint32_t)lag_ms;
     options->depth = (uint32_t)depth;
@@ -128,15 +130,15 @@ static bool read_tests(json_t *tests, struct buf *error)
         tests == NULL || (json_is_array(tests) && json_array_size(tests) <= PLANNER_TESTS_MAX);
     json_each(test, tests) {
         const char *name = "", *message;
-        int timed_out;
-        good &= json_unpack(test, "{s:s, s?s, s?b, s?s!}", "name", &name, "message", &message,
-                            "timed_out", &timed_out, "group", &message) == 0 &&
+        int flag;
+        good &= json_unpack(test, "{s:s, s?s, s?b, s?s, s?b!}", "name", &name, "message", &message,
+                            "timed_out", &flag, "group", &message, "alone", &flag) == 0 &&
                 *clean_name(name, &clean) != 0;
         json_object_set_new(test, "name", json_string(buf_text(&clean)));
     }
     return good || text_fail(error,
                              "tests: expected at most %d of {\"name\": TEXT, \"message\": "
-                             "TEXT, \"timed_out\": BOOLEAN, \"group\": TEXT}",
+                             "TEXT, \"timed_out\": BOOLEAN, \"group\": TEXT, \"alone\": BOOLEAN}",
                              PLANNER_TESTS_MAX);
 }
 

@@ -1,12 +1,19 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/explore/trace.h"
 
+bool call_is_listed_by_keys(const struct call *call, const struct story *story)
+{
+    return shapes_has(&story->shapes, call->keyed_shape) ||
+           shapes_has(&story->shapes, call->literal_keyed_shape);
+}
+
 bool call_is_meant(const struct call *call, const struct story *story, uint32_t step)
 {
     if (story->wide) {
-        bool listed = shapes_has(&story->shapes, call->named_shape) ||
-                      (shapes_has(&story->shapes, call->keyed_shape) &&
-                       !shapes_has(&story->steady, call->named_shape));
+        bool listed =
+            shapes_has(&story->shapes, call->named_shape) ||
+            shapes_has(&story->shapes, call->literal_named_shape) ||
+            (call_is_listed_by_keys(call, story) && !shapes_has(&story->steady, call->named_shape));
         uint32_t number =
             shapes_has(&story->shapes, call->named_shape) ? call->named_number : call->keyed_number;
         return listed != story->all_but &&
@@ -29,12 +36,25 @@ struct story_step call_overtaken(const struct call *call, uint32_t item)
                                call->replication.item_count > 1 ? item + 1 : 0};
 }
 
+static const struct call_try *last_try(const struct call *call)
+{
+    uint32_t kept = call->try_count < TRACE_TRIES_MAX ? call->try_count : TRACE_TRIES_MAX;
+    return &call->tries[kept > 0 ? kept - 1 : 0];
+}
+
+bool trace_has_success(const struct trace *trace)
+{
+    calls_each(call, trace)
+        if (last_try(call)->error == API_OK)
+            return true;
+    return false;
+}
+
 uint32_t trace_failed_retries(const struct trace *trace)
 {
     uint32_t count = 0;
     calls_each(call, trace) {
-        uint32_t kept = call->try_count < TRACE_TRIES_MAX ? call->try_count : TRACE_TRIES_MAX;
-        const struct call_try *last = &call->tries[kept > 0 ? kept - 1 : 0];
+        const struct call_try *last = last_try(call);
         bool succeeded = last->told && last->error == API_OK;
         if (call->try_count > 1)
             count += call->try_count - 1 - succeeded;

@@ -2,8 +2,9 @@
 /* A failure is told only after a trial. The trial first looks for a smaller story that fails: one
  * without an earlier step, or one call in place of a shape. Then it replays the story, runs the
  * program without a fault, and replays the story again. The run between the replays shows that the
- * fault is the cause, and not something that an earlier run has left behind. The finding names the
- * tests that have failed each time.
+ * fault is the cause, and not something that an earlier run has left behind. One test must fail
+ * each time. The finding also names the tests that have failed only sometimes, or a later search
+ * would take them for new.
  *
  * The last three runs have only the groups of those tests. If the first or the second goes
  * otherwise than expected, all three are made with the whole suite. */
@@ -89,8 +90,21 @@ static void end(struct planner *planner)
     planner->phase = SEARCHING;
 }
 
+/* Adds the named tests that have failed in only some runs of the trial. */
+static void add_seen(struct planner *planner)
+{
+    struct suspect *suspect = &planner->suspect;
+    if (json_object_get(suspect->failures, planner_own_name(planner)) != NULL)
+        return;
+    json_object_del(planner->seen, planner_own_name(planner));
+    keep_failures(planner->seen, planner->failing, false);
+    lists_take_accepted(&planner->lists, id_of(suspect), planner->seen);
+    json_object_update_missing(suspect->failures, planner->seen);
+}
+
 static void convict(struct planner *planner)
 {
+    add_seen(planner);
     trial_note_outcome(planner, &planner->suspect.story, true);
     if (json_object_size(planner->suspect.failures) > 0)
         suspect_list(planner, EXPLORE_FINDINGS, &planner->suspect);
@@ -103,6 +117,7 @@ void trial_begin(struct planner *planner, struct suspect suspect)
     planner->suspect = suspect;
     planner->phase = SHORTENING;
     planner->at = planner->narrowings = 0;
+    json_object_clear(planner->seen);
     lists_take_accepted(&planner->lists, id_of(&suspect), suspect.failures);
     if (json_object_size(suspect.failures) == 0 ||
         lists_know(&planner->lists, id_of(&suspect), suspect.failures))
@@ -168,7 +183,7 @@ void trial_next(struct planner *planner)
     if (planner->phase == FIRST_REPLAY)
         planner->trial_in_groups = groups_exist(planner, planner->suspect.failures);
     if (planner->trial_in_groups)
-        planner->only = groups_of(planner, planner->suspect.failures);
+        groups_select(planner, planner->suspect.failures, planner->suspect.story.wide);
 }
 
 /* ---- Results ---- */
@@ -199,6 +214,8 @@ static void record_replay(struct planner *planner, const struct run *run)
 {
     json_t *again cleanup(json_release) = json_copy(planner->suspect.failures);
     if (run->struck && keep_failures(again, run->failures, true) > 0) {
+        json_object_update_missing(planner->seen, planner->suspect.failures);
+        json_object_update_missing(planner->seen, run->failures);
         keep_failures(planner->suspect.failures, again, true);
         if (planner->only != NULL && planner->story.wide)
             describe_again(planner, run);
@@ -226,6 +243,10 @@ static void record_groups(struct planner *planner, const struct run *run)
         plain_deinit(&planner->trial_plain);
         plain_add(&planner->trial_plain, &run->trace);
     }
+    if (same)
+        json_object_update_missing(planner->seen, run->failures);
+    else if (planner->story.count == 0)
+        keep_failures(planner->seen, run->failures, false);
     if (!same)
         groups_give_up(planner, planner->suspect.failures);
     planner->phase = same ? planner->phase + 1 : FIRST_REPLAY;

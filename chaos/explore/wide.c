@@ -270,7 +270,7 @@ static enum wide_verdict record_again(struct wide *wide, const struct wide_run *
 
 enum wide_verdict wide_record(struct wide *wide, const struct wide_run *run)
 {
-    bool tries_groups = wide->step == WIDE_GROUPS_PLAIN || wide->step == WIDE_GROUPS_FAIL;
+    bool tries_groups = wide_tries_groups(wide);
     bool placed = json_object_size(run->failures) > 0 && run->struck.count == 1 &&
                   !shapes_has(&wide->known, run->struck.at[0]) && !run->struck_others &&
                   (run->has_groups || !tries_groups);

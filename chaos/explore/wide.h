@@ -90,6 +90,11 @@ static inline bool wide_is_in_round(const struct wide *wide)
     return wide->step > WIDE_REST;
 }
 
+static inline bool wide_tries_groups(const struct wide *wide)
+{
+    return wide->step == WIDE_GROUPS_PLAIN || wide->step == WIDE_GROUPS_FAIL;
+}
+
 /* The story that has begun the present round, without the shapes that are known by now. */
 struct story wide_rest(const struct wide *wide);
 

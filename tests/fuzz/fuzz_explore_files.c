@@ -1,12 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The input is read as a runner's file of results, and as a file of accepted findings. Results that
- * are read must be a body that the control API takes. */
+/* The input is read as a runner's file of results, as a file of accepted findings, and as an
+ * update. Results that are read must be a body that the control API takes. */
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/explore/search.h"
 #include "chaos/run/explore/results.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
+#include "region/expr/expr_hash.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -27,8 +29,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (json_object_set_new(body, "end", json_string("failed")) == 0)
         check(search_read_result(body, &error, &result));
     if (accept_read(bytes_make(data, size), &error, &accept)) {
+        accept_rename(&accept, 0x0123456789ab, 1);
+        json_each_member(id, lines, accept.ids) {
+            json_each_member(line, matched, lines)
+                accept_line_count(line, &error);
+        }
         accept_match(&accept, ACCEPT_PLAIN_ID, "a test");
         json_decref(accept_unmatched(&accept, NULL));
     }
+    expr_hash_actions(bytes_make(data, size), &(uint64_t){0});
     return 0;
 }

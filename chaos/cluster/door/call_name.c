@@ -6,6 +6,7 @@
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 #include "region/api/shape/stream_names.h"
+#include "region/expr/expr_hash.h"
 #include "region/item/item_json.h"
 
 /* Programs draw the table's name, and the strings and numbers that they write into a statement. */
@@ -41,14 +42,15 @@ uint32_t call_name_schema(const json_t *body)
     return (uint32_t)hash;
 }
 
-uint64_t call_name_shape(const struct body_target *target, const char *table)
+uint64_t call_name_shape(const struct body_target *target, const char *table, bool literal)
 {
-    static const char *const members[] = {"IndexName",           "KeyConditionExpression",
-                                          "FilterExpression",    "ProjectionExpression",
-                                          "ConditionExpression", "UpdateExpression"};
-    uint64_t hash = hash_on(target->action, bytes_text(table));
+    static const char *const members[] = {"IndexName", "KeyConditionExpression", "FilterExpression",
+                                          "ProjectionExpression", "ConditionExpression"};
+    const struct bytes update = bytes_text(json_get_text_or(target->part, "UpdateExpression", ""));
+    uint64_t hash = hash_on(target->action, bytes_text(table)), actions;
     for (size_t i = 0; i < array_len(members); i++)
         hash = hash_on(hash, bytes_text(json_get_text_or(target->part, members[i], "")));
+    hash = !literal && expr_hash_actions(update, &actions) ? hash + actions : hash_on(hash, update);
     return hash_statement(hash, json_get_text_or(target->part, "Statement", ""), target->table);
 }
 

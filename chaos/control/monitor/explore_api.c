@@ -232,9 +232,10 @@ static void on_reset(struct baseline_wait *wait, const char *error)
     uv_timer_start(&api->timer, on_run_timer, run_ms_max(api), 0);
     story_write(api->run.story, &name);
     control_reply(steal(&api->busy),
-                  json_pack("{s:b, s:I, s:s, s:I, s:O*}", "done", false, "run",
+                  json_pack("{s:b, s:I, s:s, s:I, s:O*, s:O*}", "done", false, "run",
                             (json_int_t)api->run.number, "story", buf_text(&name), "timeout_ms",
-                            (json_int_t)run_ms_max(api), "only", planner_only(api->planner)));
+                            (json_int_t)run_ms_max(api), "only", planner_only(api->planner),
+                            "tests", planner_tests(api->planner)));
 }
 
 static void next_run(struct explore_api *api, struct control_request *request)

@@ -29,6 +29,21 @@ bool accept_file_read(const char *path, bool writes, struct buf *error, struct b
            text_fail(error, "%s %s: %s", option, path, buf_text(&why));
 }
 
+/* Whether the file has the line, or a wider one. The search may have revoked any line that has
+ * another count, so such a line does not stand in for this one. */
+static bool has_line(struct accept *file, const char *id, const char *test, const char *line)
+{
+    struct buf name cleanup(buf_deinit) = {0}, ignored cleanup(buf_deinit) = {0};
+    bool has_count = accept_line_count(line, &name) > 0;
+    json_each_member(other, matched, json_object_get(file->ids, id)) {
+        if (has_count && strncmp(other, line, strlen(line)) == 0)
+            return true;
+        if (accept_line_count(other, &ignored) > 0)
+            accept_revoke(file, id, other);
+    }
+    return accept_match(file, id, has_count ? buf_text(&name) : test);
+}
+
 /* Reads the file again, because the user may have changed it during the search. */
 bool accept_file_extend(const char *path, const json_t *report, struct buf *error)
 {
@@ -43,7 +58,7 @@ bool accept_file_extend(const char *path, const json_t *report, struct buf *erro
     json_each_member(line, flag, lines) {
         char *copy cleanup(text_release) = xstrdup(line), *test = copy;
         const char *id = strsep(&test, " ");
-        if (test == NULL || accept_match(&before, id, test))
+        if (test == NULL || has_line(&before, id, test, line))
             continue;
         buf_printf(&text, "%s%s%s", text.len > 0 && text.at[text.len - 1] != '\n' ? line_end : "",
                    line, line_end);

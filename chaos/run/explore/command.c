@@ -119,6 +119,7 @@ static bool take_accepted(const struct explore_arguments *arguments, json_t *sea
     if (path != NULL && !accept_file_read(path, writes, error, &text))
         return false;
     json_object_set_new(search, "accept", json_string(buf_text(&text)));
+    json_object_set_new(search, "count_calls", json_boolean(writes || arguments->shard.count > 0));
     return true;
 }
 
@@ -161,6 +162,7 @@ int explore_run(const struct explore_arguments *arguments, const struct explore_
                             .check = arguments->check,
                             .results = arguments->results,
                             .shard = arguments->shard,
+                            .quiet = arguments->quiet,
                             .job_count = (uint32_t)arguments->jobs,
                             .echo = arguments->replay == NULL ? NULL
                                     : json                    ? stderr

@@ -13,7 +13,7 @@ enum { EXPLORE_JOBS_MAX = 64 };
 struct explore_arguments { /* a text is NULL if its option was not given */
     char *faults;          /* with commas between them */
     const char *check, *replay, *time, *lag, *results, *accept, *write_accept;
-    bool strict;
+    bool strict, quiet;
     uint64_t depth, runs, jobs;
     struct share_place shard; /* count 0: not given */
 };

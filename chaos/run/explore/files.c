@@ -22,6 +22,8 @@
 #define SHARD_PATTERN "explore-*-of-*.json"
 enum { SHARD_BYTES_MAX = 256 << 20 };
 
+static const char *const lists[] = {FILES_LISTS};
+
 /* ---- Writing ---- */
 
 static void write_json(const json_t *report, struct buf *to)
@@ -108,8 +110,8 @@ static void put_outputs(const struct files *files, json_t *report, struct buf *e
 {
     uint32_t count = 0;
     json_t *path;
-    for (enum explore_list list = 0; list < EXPLORE_HAZARDS; list++) {
-        json_each(finding, json_object_get(report, explore_report_lists[list].member)) {
+    for (size_t i = 0; i < array_len(lists); i++) {
+        json_each(finding, json_object_get(report, lists[i])) {
             if ((path = put_output(files, json_get_text(finding, "story"), &count, error)) != NULL)
                 json_object_set_new(finding, "output", path);
         }
@@ -176,8 +178,8 @@ static void read_shard(void *shards, const char *path, int fd, const char *reaso
             report = json_loadb(at, size, 0, NULL);
     }
     find_output(report, "problem_output", path);
-    for (enum explore_list list = 0; list < EXPLORE_LIST_COUNT; list++)
-        json_each(finding, json_object_get(report, explore_report_lists[list].member))
+    for (size_t i = 0; i < array_len(lists); i++)
+        json_each(finding, json_object_get(report, lists[i]))
             find_output(finding, "output", path);
     json_object_set_new_nocheck(shards, path, report != NULL ? report : json_null());
 }

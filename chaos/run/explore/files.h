@@ -9,6 +9,9 @@
 /* Among the outputs: that of the run which has ended the search. */
 #define FILES_PROBLEM "problem"
 
+/* The lists of a report whose entries have the output of their story. */
+#define FILES_LISTS "findings", "unsteady", "hung"
+
 struct files {
     const char *directory;
     struct share_place shard; /* count 0: the report is that of a whole search */

@@ -81,6 +81,22 @@ static json_t *find_test(json_t *packages, const char *package, const char *name
     return member(tests, name, json_object);
 }
 
+/* Whether a test's output belongs to its package. Go files the panic of a timeout, and the stacks
+ * behind it, under the test that has printed last, even if that test has ended. */
+static bool is_of_package(json_t *test, const json_t *text)
+{
+    const char *raw = json_string_value(text);
+    const struct bytes line = bytes_text(raw + strspn(raw, " "));
+    if (begins(line, "=== RUN "))
+        json_object_del(test, "ended");
+    if (begins(line, "--- PASS: ") || begins(line, "--- FAIL: ") || begins(line, "--- SKIP: "))
+        json_object_set_new(test, "ended", json_true());
+    if (begins(line, "panic: test timed out after ") &&
+        (json_get_flag(test, "ended") || json_has_text(test, "state", "pass")))
+        json_object_set_new(test, "misfiled", json_true());
+    return json_get_flag(test, "misfiled");
+}
+
 /* Adds an event to its test. A failure is final, although -count or gotestsum may repeat a test.
  * `count` grows with each new test or package. */
 static void add_event(json_t *packages, json_t *builds, const json_t *event, size_t *count)
@@ -103,7 +119,11 @@ static void add_event(json_t *packages, json_t *builds, const json_t *event, siz
         json_object_set_new(
             json_object_getn(json_object_get(packages, package), name, (size_t)(slash - name)),
             "has_subtests", json_true());
-    json_array_append(member(test, "output", json_array), text);
+    if (text != NULL)
+        json_array_append(
+            member(is_of_package(test, text) ? find_test(packages, package, "", count) : test,
+                   "output", json_array),
+            text);
     if (json_has_text(test, "state", "fail"))
         return;
     json_object_set(test, "build",
@@ -205,6 +225,7 @@ static bool visit_package(const char *package, json_t *tests, go_test_visitor *v
 {
     const json_t *panicked = NULL;
     const char *panic = find_panic(tests, &panicked);
+    bool broke_off = *panic == 0 && json_get_text(json_object_get(tests, ""), "state") == NULL;
     mark_failures(tests, panicked);
     json_each_member(name, test, tests) {
         struct buf own cleanup(buf_deinit) = {0}, failure cleanup(buf_deinit) = {0};
@@ -217,7 +238,9 @@ static bool visit_package(const char *package, json_t *tests, go_test_visitor *v
         append_texts(json_object_get(test, "output"), &own);
         if (*name != 0)
             buf_append_bytes(output, buf_view(&own));
-        if (*panic == 0 || (json_has_text(test, "state", "fail") && test != panicked))
+        if (broke_off && !json_has_text(test, "state", "fail"))
+            buf_append_text(&failure, GO_EVENTS_RUNNING);
+        else if (*panic == 0 || (json_has_text(test, "state", "fail") && test != panicked))
             go_events_failure(buf_text(&own), &failure);
         else
             buf_append(&failure, panic, strnlen(panic, SHARED_BYTES_MAX));

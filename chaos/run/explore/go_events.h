@@ -9,6 +9,9 @@
 /* Of tests and packages. Go prints over 400 bytes for each, so a real file of 64 MiB has fewer. */
 enum { GO_EVENTS_TESTS_MAX = 250000 };
 
+/* The failure of a test that had not ended when its events broke off. */
+#define GO_EVENTS_RUNNING "It was still running when the run ended."
+
 /* `test` is empty if the package failed outside its tests. `failure` is NULL if the test passed.
  * Returns whether to go on. */
 typedef bool go_test_visitor(void *context, const char *package, const char *test,

@@ -18,6 +18,7 @@
 #include "chaos/explore/planner.h"
 #include "chaos/explore/report_internal.h"
 #include "chaos/run/explore/files.h"
+#include "chaos/run/explore/go_events.h"
 #include "chaos/run/explore/message.h"
 #include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
@@ -26,6 +27,7 @@
 
 enum { ANSWER_MS_MAX = 300000, ANSWER_BYTES_MAX = 256 << 20, LOG_TOLD_BYTES = 8192 };
 enum { CHECK_FACTOR = 10, CHECK_EXTRA_MS = 30000 }; /* as for a run */
+enum { HUNG_RUNS_MAX = 20 };                        /* whose output is kept */
 
 static bool has_place(const struct job *job, const char *option)
 {
@@ -122,14 +124,16 @@ static void keep_output(struct job *job, const char *key)
 /* Only the outputs of listed stories are kept, so the lists' limits bound their memory. */
 static void take_report(struct job *job, json_t *report)
 {
+    static const char *const lists[] = {FILES_LISTS};
     json_t *listed cleanup(json_release) = json_object();
     json_decref(job->report);
     job->report = json_incref(report);
     json_array_append(json_object_get(report, "notes"), job->note);
+    json_object_set(report, "hung", job->hung);
     if (job->run.failed)
         keep_output(job, json_get_text(job->run.order, "story"));
-    for (enum explore_list list = 0; list < EXPLORE_HAZARDS; list++) {
-        json_each(finding, json_object_get(report, explore_report_lists[list].member)) {
+    for (size_t i = 0; i < array_len(lists); i++) {
+        json_each(finding, json_object_get(report, lists[i])) {
             const char *story = json_get_text(finding, "story");
             json_object_set(listed, story, json_object_get(job->outputs, story));
         }
@@ -167,6 +171,8 @@ static void on_next(struct job *job, json_t *order);
 
 static void go_on(struct job *job)
 {
+    if (!job->run.skipped)
+        job->watcher.progressed(job->watcher.context, job);
     if (job->interrupted)
         finish(job);
     else
@@ -183,7 +189,6 @@ static void on_progress(struct job *job, json_t *progress)
 {
     json_decref(job->progress);
     job->progress = json_incref(progress);
-    job->watcher.progressed(job->watcher.context, job);
     if (job->run.failed)
         ask(job, "GET", "/v1/explore", NULL, on_report);
     else
@@ -213,6 +218,36 @@ static void give_result(struct job *job, enum planner_end end)
     ask(job, "POST", "/v1/explore/result", body, on_progress);
 }
 
+/* Returns runner_results, and adds the output that they hold to the program's. */
+static json_t *read_results(struct job *job, struct buf *error)
+{
+    const struct buf *output = &job->runner.output;
+    json_t *results = runner_results(&job->runner, buf_view(&job->program.output), error);
+    file_write_all(job->program.fd, output->at,
+                   output->len < PROGRAM_HEAD_BYTES ? output->len : PROGRAM_HEAD_BYTES);
+    program_read(&job->program);
+    return results;
+}
+
+/* Lists a run that was killed, once for each story. Its results are incomplete, so they serve only
+ * to name the tests that were running. */
+static void list_hung(struct job *job)
+{
+    struct buf ignored cleanup(buf_deinit) = {0};
+    json_t *results cleanup(json_release) = read_results(job, &ignored);
+    json_t *running cleanup(json_release) = json_array();
+    const char *story = json_get_text(job->run.order, "story");
+    json_each(run, job->hung)
+        if (json_has_text(run, "story", story))
+            return;
+    json_each(test, json_object_get(results, "tests"))
+        if (json_has_text(test, "message", GO_EVENTS_RUNNING))
+            json_array_append(running, json_object_get(test, "name"));
+    if (json_array_size(job->hung) < HUNG_RUNS_MAX)
+        json_array_append_new(job->hung,
+                              json_pack("{s:s, s:O}", "story", story, "running", running));
+}
+
 /* False: the first run has written a file of --results that is refused. After any other mishap the
  * run is judged by its exit code. */
 static bool take_results(struct job *job)
@@ -221,11 +256,7 @@ static bool take_results(struct job *job)
     struct runner *runner = &job->runner;
     struct program *program = &job->program;
     bool is_first = json_get_integer(job->run.order, "run") == 1;
-    job->run.results = runner_results(runner, buf_view(&program->output), &why);
-    file_write_all(program->fd, runner->output.at,
-                   runner->output.len < PROGRAM_HEAD_BYTES ? runner->output.len
-                                                           : PROGRAM_HEAD_BYTES);
-    program_read(program);
+    job->run.results = read_results(job, &why);
     if (why.len > 0 && is_first && job->plan->results != NULL)
         return text_fail(&job->error, "--results %s: %s", job->plan->results, buf_text(&why));
     json_t *cached = runner_cache_note(buf_view(&program->output));
@@ -307,8 +338,11 @@ static void start_program(struct job *job)
     const struct client_call call = {bytes_literal("GET"), .path = bytes_text(path.text)};
     job->run.crashed = false;
     cancel(&job->wait);
-    runner_begin(&job->runner, json_object_get(job->run.order, "only"));
-    if (start(job, JOB_PROGRAM, job->runner.words.at, &job->runner.environment))
+    job->run.skipped = !runner_begin(&job->runner, json_object_get(job->run.order, "only"),
+                                     json_object_get(job->run.order, "tests"));
+    if (job->run.skipped)
+        give_result(job, PLANNER_PASSED);
+    else if (start(job, JOB_PROGRAM, job->runner.words.at, &job->runner.environment))
         job->wait = client_send(job->client, &call, on_event, job);
 }
 
@@ -326,6 +360,7 @@ static void on_program_ended(struct program *program, int code)
             fputs("tidemark: the fault has killed the program, and starts it again\n", stderr);
         start_program(job);
     } else if (code != 0 && job->run.timed_out) {
+        list_hung(job);
         give_result(job, PLANNER_TIMED_OUT);
     } else if (!take_results(job)) {
         stop(job);
@@ -458,6 +493,7 @@ void job_start(struct job *job, const struct job_plan *plan, uint32_t index, str
                         .index = index,
                         .loop = loop,
                         .outputs = json_object(),
+                        .hung = json_array(),
                         .own_results = text_new("%s.results", data)};
     program_init(&job->program, loop, plan->echo, on_program_ended);
     check(uv_timer_init(&loop->uv, &job->check_timer) == 0);
@@ -491,8 +527,8 @@ void job_interrupt(struct job *job)
 void job_close(struct job *job)
 {
     check(job->stage == JOB_OVER);
-    json_t *owned[] = {job->progress, job->report,    job->outputs,
-                       job->note,     job->run.order, job->run.results};
+    json_t *owned[] = {job->progress,  job->report,      job->outputs, job->note,
+                       job->run.order, job->run.results, job->hung};
     for (size_t i = 0; i < array_len(owned); i++)
         json_decref(owned[i]);
     if (job->client != NULL)

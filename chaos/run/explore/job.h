@@ -20,6 +20,7 @@ struct job_plan {
     json_t *empty_report;        /* of a job that has made no run */
     struct share_place shard;    /* of all jobs together; count 0: the whole search */
     uint32_t job_count;
+    bool quiet; /* no progress is shown */
     FILE *echo; /* gets the program's output; may be NULL */
 };
 
@@ -60,6 +61,7 @@ struct job {
     struct runner runner;
     char *own_results; /* the path for the runner's file, unless the user has named one */
     json_t *note;      /* the first on that file; may be NULL */
+    json_t *hung;      /* the member of that name in explore.json */
     struct client_request *request, *wait; /* NULL: none is under way */
     void (*then)(struct job *job, json_t *answer);
     uv_timer_t check_timer;
@@ -70,6 +72,7 @@ struct job {
         json_t *results; /* of runner_results; NULL: none */
         int code;        /* of the program */
         bool crashed, timed_out, failed;
+        bool skipped; /* the runner cannot run its test alone */
         uint64_t check_began_ms;
     } run;
 };

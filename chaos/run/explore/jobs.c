@@ -17,6 +17,7 @@
 #include "chaos/explore/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 enum { TICK_MS = 100, NAME_SHOWN_MAX = 80 };
 #define ERASE_LINE "\r\033[K"
@@ -48,6 +49,16 @@ static uint64_t sum_progress(const struct jobs *jobs, const char *member)
     return sum;
 }
 
+/* Counts each id once, as the result does. Several jobs may have the same finding. */
+static uint64_t count_findings(const struct jobs *jobs)
+{
+    json_t *ids cleanup(json_release) = json_object();
+    for (uint32_t i = 0; i < jobs->plan->job_count; i++)
+        json_each(finding, json_object_get(jobs->at[i].report, "findings"))
+            json_object_set(ids, json_get_text(finding, "id"), finding);
+    return json_object_size(ids);
+}
+
 /* Describes the search so far. A job knows only the targets that its own stories have met. */
 static struct phrase describe_progress(const struct jobs *jobs)
 {
@@ -55,7 +66,7 @@ static struct phrase describe_progress(const struct jobs *jobs)
     uint64_t spent_ms = uv_now(&jobs->loop.uv) - jobs->began_ms;
     uint64_t time_ms = json_get_whole(plan->search, "time_ms");
     uint64_t left_ms = sum_progress(jobs, "left_ms") / plan->job_count;
-    struct phrase found = text_counted(sum_progress(jobs, "findings"), "finding");
+    struct phrase found = text_counted(count_findings(jobs), "finding");
     if (sum_progress(jobs, "runs") < PLAIN_RUNS * (uint64_t)plan->job_count)
         return text_phrase("the first two runs show the program's calls");
     if (plan->job_count == 1 && plan->shard.count == 0 && sum_progress(jobs, "targets") > 0)
@@ -85,11 +96,13 @@ static void on_progress(void *context, const struct job *job)
 {
     struct jobs *jobs = context;
     struct buf story cleanup(buf_deinit) = {0};
-    const json_t *only = json_object_get(job->run.order, "only");
+    const json_t *tests = json_object_get(job->run.order, "tests");
+    const json_t *only = tests != NULL ? tests : json_object_get(job->run.order, "only");
     size_t failed = json_array_size(json_object_get(job->run.results, "tests"));
     if (jobs->began_ms == 0)
         jobs->began_ms = uv_now(&jobs->loop.uv);
-    if (jobs->shows_progress || jobs->plan->echo != NULL || job->run.order == NULL)
+    if (jobs->shows_progress || jobs->plan->quiet || jobs->plan->echo != NULL ||
+        job->run.order == NULL)
         return;
     text_line(bytes_text(json_get_text(job->run.order, "story")), NAME_SHOWN_MAX, &story);
     buf_append_text(&story, story.len == 0 ? "no fault" : "");
@@ -167,7 +180,8 @@ static json_t *run_in(const char *directory, const struct job_plan *plan, json_t
 {
     struct jobs jobs = {.plan = plan,
                         .at = xcalloc(plan->job_count, sizeof(struct job)),
-                        .shows_progress = plan->echo == NULL && isatty(STDERR_FILENO)};
+                        .shows_progress =
+                            !plan->quiet && plan->echo == NULL && isatty(STDERR_FILENO)};
     loop_init(&jobs.loop);
     loop_on_round(&jobs.loop, on_round, &jobs);
     signals_init(&jobs.signals, &jobs.loop, on_signal, &jobs);

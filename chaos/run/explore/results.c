@@ -60,6 +60,11 @@ static json_int_t take_name(struct results *results, const char *group, const ch
     json_object_set_new(results->counts, buf_text(line), json_integer(count));
     if (count > 1)
         buf_printf(line, " (%lld)", count);
+    if (results->places != NULL && results->group.len > 0 && *name != 0 &&
+        strnlen(name, NAME_BYTES_MAX) < NAME_BYTES_MAX)
+        json_object_set_new(results->places, buf_text(line),
+                            json_pack("{s:s, s:s, s:s}", "group", buf_text(&results->group),
+                                      "class", group, "title", name));
     return count;
 }
 

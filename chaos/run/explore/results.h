@@ -16,6 +16,7 @@ enum { RESULTS_TESTS_MAX = 1000000 };  /* of one run */
 struct results {
     /* For the caller to read. */
     json_t *groups;    /* its keys are the groups of all tests */
+    json_t *places;    /* if the caller sets it, it gets each test as selection.h wants it */
     struct buf output; /* of Go's packages and failed tests */
     uint64_t file_count, passed_count, failed_count;
 

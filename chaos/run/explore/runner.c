@@ -110,13 +110,27 @@ static const struct runner_kind *find_kind(char *const *call, const char *script
     return kind;
 }
 
+/* Our -run replaces the user's. That is safe unless theirs leaves out subtests. */
+static bool can_pick(const struct runner *runner)
+{
+    const struct runner_kind *kind = runner->kind;
+    for (char *const *word = runner->call.at; *word != NULL; word++) {
+        const char *value = strchr(*word, '=') != NULL || word[1] == NULL ? *word : word[1];
+        if (is_option(*word, kind->own_pick) &&
+            (kind->picking != PICK_GO || strchr(value, '/') != NULL))
+            return false;
+    }
+    return kind->picking != PICK_NONE;
+}
+
+/* `go test` takes -run even if its packages cannot be replaced. */
 static bool can_select(const struct runner *runner)
 {
     const struct runner_kind *kind = runner->kind;
     size_t first;
     if (!runner->reports || has_option(runner->call.at, kind->own_selection))
         return false;
-    return kind->selection != SELECT_PACKAGES ||
+    return kind->selection != SELECT_PACKAGES || (kind->verb != NULL && can_pick(runner)) ||
            (!runner->is_script &&
             selection_find_packages(runner->call.at, kind->packages_after, &first) > 0);
 }
@@ -158,6 +172,7 @@ void runner_init(struct runner *runner, const struct runner_config *config)
     const struct runner_kind *kind = runner->kind = find_kind(runner->call.at, script);
     runner->reports = config->given == NULL && (kind->files == NULL || !config->shares_project);
     runner->selects = can_select(runner);
+    runner->places = runner->selects && can_pick(runner) ? json_object() : NULL;
     runner->missing = explain_missing(runner);
     if (runner->reports && kind->files != NULL)
         runner->files = (struct result_files){.path = xstrdup("."), .glob = kind->files};
@@ -174,6 +189,7 @@ void runner_deinit(struct runner *runner)
     buf_deinit(&runner->output);
     result_files_deinit(&runner->files);
     json_decref(runner->groups);
+    json_decref(runner->places);
     free(runner->directory);
 }
 
@@ -230,6 +246,36 @@ static void add_selection(const struct runner *runner, const json_t *only, struc
         add_options(to, kind->select, values.at[i]);
 }
 
+/* Returns the places of these tests; the caller's. NULL: one of them is not known. */
+static json_t *find_places(const struct runner *runner, const json_t *tests)
+{
+    json_t *places cleanup(json_release) = json_array();
+    json_each(name, tests)
+        if (json_array_append(places, json_object_get(runner->places, json_string_value(name))) !=
+            0)
+            return NULL;
+    return json_array_size(places) > 0 ? steal(&places) : NULL;
+}
+
+/* Adds the options that pick these tests. If they are too long, the whole groups run. */
+static void add_picking(const struct runner *runner, const json_t *places, bool exact,
+                        struct text_list *to)
+{
+    const struct runner_kind *kind = runner->kind;
+    struct text_list skipped cleanup(text_list_deinit) = {0};
+    struct buf value cleanup(buf_deinit) = {0};
+    if (kind->picking == PICK_GO)
+        selection_pick_go(places, exact, &value);
+    else if (kind->picking == PICK_TITLE)
+        selection_pick_title(json_array_get(places, 0), &value);
+    else
+        selection_pick_pytest(json_array_get(places, 0), runner->places, &value, &skipped);
+    if (value.len <= SELECTION_BYTES_MAX)
+        add_options(to, kind->pick, buf_text(&value));
+    for (uint32_t i = 0; i < skipped.count; i++)
+        add_options(to, kind->select, skipped.at[i]);
+}
+
 /* Puts the options into the runner's variable. The user's own value comes last, so that it wins. */
 static void set_variable(struct runner *runner, const struct text_list *options)
 {
@@ -270,7 +316,7 @@ static void add_words(struct runner *runner, const json_t *only, const struct te
     const struct runner_kind *kind = runner->kind;
     char *const *program = runner->config.program;
     size_t at = 0, first = 0, count = 0;
-    if (only != NULL && kind->selection == SELECT_PACKAGES)
+    if (only != NULL && !runner->is_script && kind->selection == SELECT_PACKAGES)
         count = selection_find_packages(program, kind->packages_after, &first);
     for (; program[at] != NULL && (runner->is_script || !is_option(program[at], kind->last));
          at++) {
@@ -286,15 +332,24 @@ static void add_words(struct runner *runner, const json_t *only, const struct te
     add_all(&runner->words, program + at);
 }
 
-void runner_begin(struct runner *runner, const json_t *only)
+bool runner_begin(struct runner *runner, const json_t *only, const json_t *tests)
 {
     struct text_list options cleanup(text_list_deinit) = {0};
+    json_t *places cleanup(json_release) = find_places(runner, tests);
+    json_t *own_group cleanup(json_release) = NULL;
+    bool exact = only == NULL && tests != NULL;
+    if (exact && places == NULL)
+        return false;
+    if (exact)
+        only = own_group = json_pack("[O]", json_object_get(json_array_get(places, 0), "group"));
     only = runner->selects && json_array_size(only) > 0 ? only : NULL;
     add_completeness(runner, &options);
     if (runner->reports)
         add_options(&options, runner->kind->report, runner->config.own);
     if (only != NULL)
         add_selection(runner, only, &options);
+    if (places != NULL)
+        add_picking(runner, places, exact, &options);
     text_list_deinit(&runner->words);
     text_list_deinit(&runner->environment);
     runner->words = runner->environment = (struct text_list){0};
@@ -309,6 +364,7 @@ void runner_begin(struct runner *runner, const json_t *only)
         add_words(runner, only, &options);
     }
     result_files_begin(&runner->files);
+    return true;
 }
 
 /* ---- After a run ---- */
@@ -329,8 +385,13 @@ json_t *runner_results(struct runner *runner, struct bytes output, struct buf *e
 {
     struct results results cleanup(results_deinit);
     results_init(&results, runner->directory, runner->selects ? runner->kind : NULL);
+    results.places = runner->places;
     bool good = result_files_read(&runner->files, &results, error) && results.file_count > 0;
     json_object_update(runner->groups, results.groups);
+    /* A package of Go often holds a whole suite, so its tests are rerun without it. */
+    if (runner->places != NULL && runner->kind->picking == PICK_GO)
+        json_each(test, results.tests)
+            json_object_set_new(test, "alone", json_true());
     buf_reset(&runner->output);
     if (runner->reports && runner->kind->prints_report)
         buf_append_bytes(&runner->output, buf_view(&results.output));

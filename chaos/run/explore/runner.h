@@ -28,13 +28,15 @@ struct runner {
     char *directory;
     struct result_files files;
     json_t *groups; /* its keys are the groups of all runs so far */
+    json_t *places; /* of their tests, by name (selection.h); NULL: it cannot pick tests */
 };
 
 void runner_init(struct runner *runner, const struct runner_config *config);
 void runner_deinit(struct runner *runner);
 /* Sets `words` and `environment` for a run. `only` is NULL for the whole suite, or an array of
- * groups from earlier results. */
-void runner_begin(struct runner *runner, const json_t *only);
+ * groups from earlier results. `tests` is as planner_tests. False: it cannot run that test alone.
+ */
+bool runner_begin(struct runner *runner, const json_t *only, const json_t *tests);
 /* Returns the run's results_json, or NULL if it has none. `error` says why a file was refused. */
 json_t *runner_results(struct runner *runner, struct bytes output, struct buf *error);
 /* Returns a note if the output shows that a cache has stood in for tests, or else NULL. */

@@ -19,6 +19,14 @@ enum runner_selection {
     SELECT_PACKAGES      /* the groups replace the packages of the command */
 };
 
+/* How a runner is told to run single tests of its groups. */
+enum runner_picking {
+    PICK_NONE,
+    PICK_TITLE, /* a regex for the test's full title */
+    PICK_GO,    /* a regex for each level of subtests */
+    PICK_PYTEST /* the function's name, and `select` for the other tests that it matches */
+};
+
 /* In all options, a last `@` stands for a value. */
 struct runner_kind {
     /* Recognising it, and passing options. */
@@ -56,6 +64,11 @@ struct runner_kind {
     const char *own_selection;  /* the user's options that clash with `select` */
     /* Appends the group of a file, class or package of the results, or nothing if unsure. */
     void (*group)(const char *reported, struct buf *to);
+
+    /* Running some tests alone. */
+    enum runner_picking picking;
+    const char *pick[RUNNER_OPTIONS_MAX];
+    const char *own_pick; /* the user's options that clash with it */
 };
 
 extern const struct runner_kind runner_kinds[]; /* ends with a row without names */

@@ -73,6 +73,62 @@ void selection_skip_classes(const json_t *only, json_t *known, struct buf *to)
     }
 }
 
+/* Vitest may put a blank before a title. */
+void selection_pick_title(const json_t *place, struct buf *to)
+{
+    const char *title = json_get_text(place, "title");
+    buf_append_text(to, "^\\s*");
+    append_regex_literal(to, title + strspn(title, " "));
+    buf_append_u8(to, '$');
+}
+
+void selection_pick_go(const json_t *places, bool exact, struct buf *to)
+{
+    json_each(place, places) {
+        char *title cleanup(text_release) = xstrdup(json_get_text(place, "title")), *rest = title;
+        buf_append_text(to, place_at == 0 ? "^(" : "|");
+        append_regex_literal(to, strsep(&rest, "/"));
+        while (exact && rest != NULL) {
+            buf_append_text(to, ")$/^(");
+            append_regex_literal(to, strsep(&rest, "/"));
+        }
+    }
+    buf_append_text(to, ")$");
+}
+
+/* Turns the class tests.test_cart.TestTotals into the id tests/test_cart.py::TestTotals::TITLE. */
+static const char *write_pytest_id(const json_t *place, struct buf *to)
+{
+    const char *file = json_get_text(place, "group");
+    buf_append_text(to, file);
+    for (const char *at = json_get_text(place, "class") + strlen(file) - strlen(".py"); *at != 0;
+         at++)
+        buf_append_bytes(to, *at == '.' ? bytes_literal("::") : bytes_make(at, 1));
+    buf_printf(to, "::%s", json_get_text(place, "title"));
+    return buf_text(to);
+}
+
+/* pytest has no exact filter: -k matches any part of an id, and --deselect its beginning. */
+void selection_pick_pytest(const json_t *place, json_t *known, struct buf *to,
+                           struct text_list *skipped)
+{
+    struct buf wanted cleanup(buf_deinit) = {0};
+    const char *title = json_get_text(place, "title");
+    size_t bytes = 0;
+    buf_append(to, title, strcspn(title, "["));
+    write_pytest_id(place, &wanted);
+    json_each_member(name, other, known) {
+        struct buf id cleanup(buf_deinit) = {0};
+        if (!json_has_text(other, "group", json_get_text(place, "group")) ||
+            strcasestr(write_pytest_id(other, &id), buf_text(to)) == NULL ||
+            bytes_starts_with(buf_view(&wanted), buf_view(&id)))
+            continue;
+        bytes += id.len + OPTION_NAME_BYTES;
+        if (bytes <= SELECTION_BYTES_MAX)
+            text_list_extend(skipped, buf_text(&id), NULL);
+    }
+}
+
 size_t selection_find_packages(char *const *words, const char *after, size_t *ret_first)
 {
     size_t at = 0, count = 0;

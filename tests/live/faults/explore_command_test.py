@@ -72,7 +72,7 @@ class Command(unittest.TestCase):
         self.assertIn("1 of 2 shards is missing", self.run_words(2, TIDEMARK, "merge", "out"))
         self.search(0, "--shard", "2/2")
         self.run_words(1, TIDEMARK, "merge", "out", "--write-accept", "accepted")
-        self.assertEqual((self.home / "accepted").read_text(), self.report()["findings"][0]["id"] + " *\n")
+        self.assertEqual((self.home / "accepted").read_text(), self.report()["findings"][0]["id"] + " * [calls=1]\n")
         self.assertEqual((self.found(), self.report()["stories"]), ([(STORY, "counted twice")], 3))
 
     def test_a_crash_starts_the_program_again(self):

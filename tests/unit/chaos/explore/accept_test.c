@@ -30,6 +30,11 @@ static void a_line_accepts_only_the_test_that_it_names(void **state)
                 {ID " Array #indexOf()", "Array", false},
                 {ID " #indexOf()", "other", false},
                 {ID " case # 2  # why", "case # 2", true},
+                {ID " reads [calls=2]  # why", "reads", true},
+                {ID " * [calls=2]", "any", true},
+                {ID " reads [calls=2]", "reads [calls=2]", true},
+                {ID " reads [calls=2] twice", "reads", false},
+                {ID " reads [calls=4294967297]", "reads", false},
                 {"stale-read@0123456789ac", "any", false},
                 {"# " ID, "any", false}};
     for (size_t i = 0; i < array_len(rows); i++) {

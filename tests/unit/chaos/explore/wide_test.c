@@ -28,8 +28,8 @@ struct test {
     bool stops;        /* it makes no call after a bug, or after the calls of `together` */
     bool needs_suite;  /* it fails if its file runs alone */
     bool shy;          /* it passes if its file runs alone */
-    uint64_t flaky_run;
-    uint64_t last_run; /* a cache skips it after this run; 0: never */
+    uint64_t flaky_run, lucky_run; /* in which it fails, or passes, whatever is struck */
+    uint64_t last_run;             /* a cache skips it after this run; 0: never */
 };
 
 struct suite {
@@ -117,6 +117,7 @@ static void play(struct suite *suite, struct planner *planner, const struct stor
         bool slow = test->slow && (struck & (struck - 1)) != 0;
         bool fails =
             slow || test->always || suite->run == test->flaky_run || is_broken(test, struck);
+        fails &= suite->run != test->lucky_run;
         if (only == NULL ? fails : test->needs_suite || (fails && !test->shy))
             json_array_append_new(failed, json_pack("{s:o, s:s, s:b, s:s*}", "name",
                                                     json_sprintf("test %u", at), "message",
@@ -268,6 +269,22 @@ static void a_test_that_fails_once_is_unsteady(void **state)
     assert_int_equal(explore_report_exit(report), EXPLORE_NO_VERDICT);
     assert_string_equal(json_get_text(entry(entry(report, "unsteady", 0), "tests", 0), "name"),
                         "test 7");
+}
+
+static void a_finding_names_a_test_that_fails_in_only_some_of_its_runs(void **state)
+{
+    (void)state;
+    for (uint64_t run = 3; run < 8; run++) {
+        struct suite suite = draw_suite(3, 1);
+        suite.tests[0].bugs = suite.tests[1].bugs = 1;
+        suite.tests[1].lucky_run = run;
+        for (int has_files = 0; has_files < 2; has_files++) {
+            suite.has_files = has_files;
+            json_t *report cleanup(json_release) = search(&suite, 3, "");
+            json_t *lines cleanup(json_release) = explore_report_accept_lines(report);
+            assert_non_null(json_object_get(lines, line_of(1, 1).text));
+        }
+    }
 }
 
 static void a_failure_is_told_whenever_the_time_ends(void **state)
@@ -484,6 +501,7 @@ int main(void)
         cmocka_unit_test(named_tests_are_placed_in_a_few_runs),
         cmocka_unit_test(timeouts_and_pairs_get_notes_and_hide_no_bug),
         cmocka_unit_test(a_test_that_fails_once_is_unsteady),
+        cmocka_unit_test(a_finding_names_a_test_that_fails_in_only_some_of_its_runs),
         cmocka_unit_test(a_failure_is_told_whenever_the_time_ends),
         cmocka_unit_test(a_timeout_meets_no_target_and_narrower_stories_follow),
         cmocka_unit_test(the_calls_behind_a_failure_are_reached),

@@ -122,6 +122,12 @@ static void go_failures_go_to_the_tests_that_caused_them(void **state)
     assert_reads(GO("fail", "Bad") GO("pause", "Waits") GO("cont", "A")
                  SAYS("", "panic: test timed out after 3s") GO("fail", ""),
                  "0|m > Bad: |m > A: panic: test timed out after 3s (slow)");
+    assert_reads(GO("cont", "A") SAYS("B", "--- PASS: B")
+                 SAYS("B", "panic: test timed out after 3s")
+                 GO("pass", "B") GO("fail", ""), "1|m > A: panic: test timed out after 3s (slow)");
+    assert_reads(GO("cont", "A") SAYS("B", "    a.go:2: got 2") SAYS("B", "--- FAIL: B")
+                 SAYS("B", "panic: test timed out after 3s") GO("fail", "B") GO("fail", ""),
+                 "0|m > A: panic: test timed out after 3s (slow)|m > B: a.go:2: got 2");
     assert_reads(GO("run", "A") SAYS("A", "log.Fatal") GO("fail", ""), "0|m > A: log.Fatal");
     assert_reads(GO("fail", "A") GO("run", "A") GO("pass", "A") GO("pass", ""), "0|m > A: ");
     assert_reads(GO("pass", "A") "{'Action':'fa", "a line of Go's JSON is broken");

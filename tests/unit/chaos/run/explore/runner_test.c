@@ -55,7 +55,7 @@ static void begin(struct fixture *fixture, const char *command, struct runner_co
     config.environment = &fixture->environment;
     config.own = "r";
     runner_init(&fixture->runner, &config);
-    runner_begin(&fixture->runner, NULL);
+    runner_begin(&fixture->runner, NULL, NULL);
 }
 
 /* Gives the words after a shell of ours, and the variables that have changed. */
@@ -148,7 +148,7 @@ static void a_failed_group_runs_alone(void **state)
         {"vitest", "a&#10;.js", "", "none", VITEST},
         {"go test -v -tags db ./a ./b -run T -args x", "m/a", "m/b", "m/a",
          "go test -v -tags db m/a -run T -count=1 -failfast=false -json -args x"},
-        {"go test -run T", "m", "m", "none", GO},
+        {"go test -run T/x", "m", "m", "none", GO},
         {"go tool gotestsum -f dots -- -race ./...", "m/a", "m/b", "m/a", "dots -- -race m/a"},
         {"mvn test -Dtest=A#t", "m.A", "m.B", "none", MAVEN},
         {"mvn verify", "m.A$Inner", "m.B", "m.A", " -Dfailsafe.excludesFile=r.skip"}};
@@ -161,11 +161,11 @@ static void a_failed_group_runs_alone(void **state)
         write_report("r", rows[i][1], rows[i][2]);
         write_report("surefire-reports/TEST-a.xml", rows[i][1], rows[i][2]);
         assert_string_equal(failed(fixture, "", "group"), rows[i][3]);
-        runner_begin(&fixture->runner, only);
+        runner_begin(&fixture->runner, only, NULL);
         const char *alone = command_of(fixture);
         assert_true(strlen(alone) >= strlen(rows[i][4]));
         assert_string_equal(alone + strlen(alone) - strlen(rows[i][4]), rows[i][4]);
-        runner_begin(&fixture->runner, NULL);
+        runner_begin(&fixture->runner, NULL, NULL);
         assert_string_equal(command_of(fixture), whole);
     }
     buf_reset(&fixture->text);

@@ -32,6 +32,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `sandbox` (start.py) times the start of a service with and without `--sandbox`.
 `explore` (search.py) times the runs of a search beside the program alone.
 `narrowing` (search.py) times the search of a suite with three bugs, beside the suite alone.
+`narrowing-go` (search.py) does that for one Go package of 100 tests.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
@@ -361,6 +362,9 @@ class Bench:
     def narrowing(self) -> list[Verdict]:
         return search.narrowing(self.options.beside)
 
+    def narrowing_go(self) -> list[Verdict]:
+        return search.narrowing_go(self.options.beside)
+
     def bulk(self) -> list[Verdict]:
         return bulk.bulk()
 
@@ -431,9 +435,9 @@ class Bench:
 
 COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
-         "explore", "narrowing", "tables", "metrics", "capacity", "tls", "copies", "store", "store-hour", "moves",
-         "start", "links", "realistic", "neighbours", "unused", "failover", "elections", "retries", "queue",
-         "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day")
+         "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
+         "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
+         "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day")
 
 
 def read_options() -> argparse.Namespace:
@@ -460,8 +464,8 @@ def read_options() -> argparse.Namespace:
     if {"catchup", "start", "elections", "instructions"} & set(options.parts) and not options.beside:
         parser.error("--only catchup, start, elections or instructions needs --beside BUILD")
     if options.beside:
-        compare_builds = {"start", "explore", "narrowing", "unused", "elections", "queue", "instructions",
-                          *COST_PARTS, "game-day"}
+        compare_builds = {"start", "explore", "narrowing", "narrowing-go", "unused", "elections", "queue",
+                          "instructions", *COST_PARTS, "game-day"}
         if not compare_builds & set(options.parts):
             options.parts.append("beside")
         if not os.access(os.path.join(options.beside, "tidemark"), os.X_OK):

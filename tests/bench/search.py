@@ -4,7 +4,8 @@
 The table is global, and the cluster has the default options. With another build, it also counts the instructions of
 the front door and the Region for a request, while no fault is set.
 
-`narrowing` times a search of a suite with three bugs, until it has confirmed all three at their calls."""
+`narrowing` times a search of a suite with three bugs, until it has confirmed all three at their calls.
+`narrowing-go` times a whole search of one Go package with three bugs, with the least --runs that covers every shape."""
 
 import json
 import os
@@ -19,6 +20,7 @@ from pathlib import Path
 
 from load import HERE, WORK, Verdict, show
 from lib.cluster import BUILD, ROOT, TIDEMARK, USA, Cluster
+from lib.go_suite import BUGS, HUNDRED, write_package
 from door import CALLGRIND, count_instructions, send
 from reset import up
 
@@ -29,6 +31,7 @@ TARGETS_MS = {"requests": 60, "region-outage": 69, "region-loss": 82}
 PYTEST_TARGET_SECONDS, ALONE_ROUNDS = 7.4, 21
 SUITE = [sys.executable, "-m", "pytest", "-q"]
 FILES, TESTS_PER_FILE, NARROWING_TARGET = 20, (5, 20), 12
+GO_SUITE, GO_TARGETS = ["go", "test", "-count=1", "./..."], {"0ms": 24, "50ms": 10}  # by each test's pause
 
 
 def seconds_of(command: list[str], directory: str = WORK, **variables: str) -> float:
@@ -123,4 +126,31 @@ def narrowing(beside: str | None) -> list[Verdict]:
                 remark += f"; the other build: {other / alone:.1f}"
             ratio = seconds_to_find(TIDEMARK, directory, **variables) / alone
         verdicts.append(Verdict(f"3 bugs in {FILES * count} tests, suite times", ratio, -NARROWING_TARGET, remark))
+    return show(verdicts)
+
+
+def seconds_to_search_go(program: str, directory: str, pause: str) -> float:
+    began = time.perf_counter()
+    done = subprocess.run([program, "explore", "--tables", TABLES, "--runs", "5", "--json", "--", *GO_SUITE],
+                          cwd=directory, env={**os.environ, "PAUSE": pause}, capture_output=True, check=False)
+    assert len(json.loads(done.stdout)["findings"]) == len(BUGS), done.stderr
+    return time.perf_counter() - began
+
+
+def narrowing_go(beside: str | None) -> list[Verdict]:
+    verdicts = []
+    for pause, target in GO_TARGETS.items():
+        with tempfile.TemporaryDirectory() as directory:
+            write_package(Path(directory), HUNDRED)
+            times = []
+            for _ in range(3):
+                with up("--tables", TABLES) as cluster:
+                    endpoint = f"http://127.0.0.1:{cluster.clients[USA].port}"
+                    times.append(seconds_of(GO_SUITE, directory, TIDEMARK_ENDPOINT=endpoint, PAUSE=pause))
+            alone = statistics.median(times)
+            ratio, remark = seconds_to_search_go(TIDEMARK, directory, pause) / alone, f"the suite takes {alone:.1f} s"
+            if beside:
+                other = seconds_to_search_go(os.path.abspath(f"{beside}/tidemark"), directory, pause)
+                remark += f"; the other build: {other / alone:.1f}"
+        verdicts.append(Verdict(f"100 Go tests of {pause}, suite times", ratio, -target, remark))
     return show(verdicts)

@@ -14,6 +14,7 @@ from pathlib import Path
 
 from lib.cluster import DEADLINE, PROGRAMS, TIDEMARK, main
 from lib.inheritance import ENVIRONMENT
+from lib.sdk_examples import INSTALLED
 
 FULL = "TIDEMARK_EXPLORE_ROUNDS" in os.environ
 # Each run starts JVMs or Go's linker, and these variables make that cheaper.
@@ -99,6 +100,16 @@ class Gradle(Java, unittest.TestCase):
 
     def budget(self):
         return super().budget() if FULL else ("--replay", "lost-answer@all")
+
+
+class Moto(unittest.TestCase):
+    def test_the_guides_lines_send_only_dynamodb_to_the_search(self):
+        for status, kind, text in (0, "refused", "2 requests"), (1, "lost-answer", "counted twice"):
+            done = subprocess.run(
+                [TIDEMARK, "explore", "--replay", f"{kind}@us-east-1:UpdateItem:visits:2", "--",
+                 INSTALLED / "moto/bin/python", Path(PROGRAMS, "gate/on_moto.py")], text=True, capture_output=True,
+                cwd=self.enterContext(tempfile.TemporaryDirectory()), timeout=10 * DEADLINE, check=False)
+            self.assertEqual((done.returncode, text in done.stdout), (status, True), done.stdout + done.stderr)
 
 
 if __name__ == "__main__":

@@ -571,12 +571,13 @@ const struct command command_table[] = {
      "  replication  lag, overtaken\n"
      "  all          these, and conflict, late-write, crash, failed-after-write,\n"
      "               empty-page\n\n"
-     "A target is lost-answer, unprocessed, short-page, stale-read, lag, overtaken or "
-     "empty-page at one shape of call. A "
-     "search passes only if each target has met its fault.\n\n"
-     "Exit code: 0 no finding, 1 a finding, 2 not understood or Tidemark failed, 3 a target is not "
-     "met, a test fails without a fault or only unsteadily, no request came, no story was tried, "
-     "or the search was stopped before a finding.",
+     "A call's shape is its operation, table, index and expressions. A search passes only if it "
+     "has tried every combination of a shape and a chosen fault that applies to it. That holds "
+     "for lost-answer, unprocessed, short-page, stale-read, lag, overtaken and empty-page. The "
+     "other faults are tried while --runs and --time last.\n\n"
+     "Exit code: 0 no finding, 1 a finding, 2 not understood or Tidemark failed, 3 no verdict: a "
+     "combination was not tried, a test is flaky or fails without a fault, no call on an item "
+     "succeeded, no story was tried, or the search was stopped before a finding.",
      .usage = "-- PROGRAM...", .has_program = true, .has_cluster = true, .offline = true,
      OPTIONS({"faults", "KINDS", "Kinds and groups, with commas between them (default: requests)",
               MEMBER(explore.faults)},
@@ -600,7 +601,7 @@ const struct command command_table[] = {
              {"depth", "N", "At most N faults in one run (default: 1)", MEMBER(explore.depth),
               .low = 1, .high = STORY_STEPS_MAX, .initial = 1},
              {"runs", "N", "Try no further story after N runs, not counting those that follow up a "
-              "failure or an unmet target (default: 1000)",
+              "failure or an untried combination (default: 1000)",
               MEMBER(explore.runs), .low = 1, .high = SEARCH_RUNS_MAX,
               .initial = PLANNER_RUNS_DEFAULT},
              {"time", "TIME", "After this time, only confirm the failures so far (default: 10m)",

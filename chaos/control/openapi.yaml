@@ -1011,7 +1011,7 @@ routes:
     answer: {$ref: "#/components/schemas/SearchPauses"}
 
   POST /v1/explore/heal:
-    description: Call it before a check of the data. Dead Regions start again, and no later call of the run is struck.
+    description: Call it before a check of the data. Dead Regions start again, and no later call of the run gets a fault.
     answer:
       type: object
       required: [waited_ms]
@@ -3991,8 +3991,8 @@ components:
         runs: {type: integer, description: The runs so far.}
         findings: {type: integer, description: The findings so far.}
         untried: {type: integer, description: The stories that are planned and have not been tried.}
-        targets: {type: integer, description: The targets. They are known after the second run.}
-        met: {type: integer, description: The targets that are met so far.}
+        targets: {type: integer, description: "The combinations of fault and shape to try, known after the second run."}
+        met: {type: integer, description: Those that were tried so far.}
         left_ms: {type: integer, description: "About how long the planned runs will take, whatever the budget of time."}
 
     SearchPauses:
@@ -4082,7 +4082,7 @@ components:
         accept_unmatched: {type: array, items: {type: string}, description: The lines of `accept` that matched nothing.}
 
     SearchCoverage:
-      description: The targets of a search. It passes only if `met` and `excused` add up to `targets`. A replay has none.
+      description: What a search must try. It passes only if `met` and `excused` add up to `targets`. A replay has none.
       type: object
       required: [targets, met, excused, left_runs, left_ms, run_ms, calls, fitting_kinds, tried_kinds, wide_kinds,
                  unfinished_kinds, shapes]
@@ -4090,7 +4090,7 @@ components:
         targets: {type: integer, description: The pairs of a kind that has wide stories and a shape that it fits.}
         met: {type: integer, description: Those whose call a story of that kind has reached.}
         excused: {type: integer, description: "The others at varying shapes, if those have at most a tenth of the calls."}
-        left_runs: {type: integer, description: About how many more runs would meet the targets at steady shapes.}
+        left_runs: {type: integer, description: About how many more runs would try the combinations at steady shapes.}
         left_ms: {type: integer, description: About how long those runs would take.}
         run_ms: {type: integer, description: The mean time of a run of the whole program.}
         calls: {type: array, items: {type: integer}, description: "The calls of each first run, summed over all shards."}
@@ -4104,7 +4104,7 @@ components:
             search then cannot pass.
         shapes:
           type: array
-          description: The shapes that have a target.
+          description: The shapes at which a fault must be tried.
           items:
             type: object
             required: [shape, operation, table, calls, varies, fits, met]
@@ -4114,8 +4114,8 @@ components:
               table: {type: string, description: The table of its first call.}
               calls: {type: array, items: {type: integer}, description: Its part of `calls`.}
               varies: {type: boolean, description: A run without a fault lacks it.}
-              fits: {type: array, items: {type: string}, description: The kinds of its targets.}
-              met: {type: array, items: {type: string}, description: The kinds of its met targets.}
+              fits: {type: array, items: {type: string}, description: The kinds that must be tried at it.}
+              met: {type: array, items: {type: string}, description: Those that were tried.}
 
     SearchTest:
       description: A test that has failed.
@@ -4171,7 +4171,7 @@ components:
         index: {type: string, description: The index's name. It may be empty.}
         key: {type: string, description: "Its key, or the number of its items, for people. It may be cut or empty."}
         stale: {type: boolean, description: The read has missed a write of the program.}
-        fault: {type: [string, "null"], description: The kind that has struck it.}
+        fault: {type: [string, "null"], description: The kind that was injected into it.}
         detail: {type: string, description: "More about that fault, or nothing."}
         missed: {type: integer, description: "The `place` of a write in another Region that it has missed, if any."}
         try_count: {type: integer, description: How often the client has sent it.}

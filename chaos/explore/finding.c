@@ -125,7 +125,7 @@ static const struct telling {
          " was answered, and its Region was lost when only a part of "
          "it had replicated.",
          "A transaction is atomic only in its own Region. Keep what must "
-         "agree in one item, or check and mend the items after a failover."},
+         "agree in one item, or check and repair the items after a failover."},
     [REQUEST_LATE_WRITE] = {"The first try of ", " was delayed, and its connection closed.",
                             "A try that was given up may still arrive. Give the write a condition "
                             "on the item's version."},
@@ -323,7 +323,7 @@ static void tell(const struct trace *trace, const struct trace *plain, const str
         last_remedy = remedy;
     }
     if (text->len == 0)
-        add_sentence(text, "The run failed before its fault struck.");
+        add_sentence(text, "The run failed before its fault was injected.");
 }
 
 /* ---- Calls ---- */
@@ -409,10 +409,11 @@ json_t *finding_new(const struct story *story, const struct trace *trace, const 
         only = choose_example(trace, plain);
     if (story->wide && only == NULL && trace->struck_count > 0) {
         buf_printf(&id, "%s@all", kind);
-        buf_printf(&text,
-                   "The fault %s struck %s. It is not known which of them matters, so its id "
-                   "stands for all shapes.",
-                   kind, text_counted(trace->struck_count, "call").text);
+        buf_printf(
+            &text,
+            "The fault `%s` was injected into %s. It is not known which of them matters, so its id "
+            "stands for all shapes.",
+            kind, text_counted(trace->struck_count, "call").text);
         trace = &none;
     } else {
         write_id(story, trace, only, &id);
@@ -421,10 +422,9 @@ json_t *finding_new(const struct story *story, const struct trace *trace, const 
     calls_each(call, trace)
         of_shape += only != NULL && call->struck != NULL && call->shape == only->shape;
     if (of_shape > 1)
-        buf_printf(
-            &text,
-            " The story strikes each call of this shape, and struck %u. This call is one example.",
-            of_shape);
+        buf_printf(&text,
+                   " The fault was injected into %u calls of this shape, and this is one of them.",
+                   of_shape);
     return json_pack("{s:s, s:s, s:s, s:o, s:o, s:s, s:o, s:[], s:[], s:s, s:i, s:o, s:o}", "id",
                      buf_text(&id), "kind", kind, "story", buf_text(&name), "group",
                      json_sprintf("%016" PRIx64, group_of(trace, only)), "text",

@@ -229,11 +229,12 @@ static void record_plain(struct planner *planner, const struct run *run)
                              failure_of(result), planner->runs),
                 result);
     else if (idle)
-        give_up(planner,
-                json_string(run->trace.requests == 0
-                                ? "The program sent no request to the front door."
-                                : "The program made no call on items that a fault could strike."),
-                result);
+        give_up(
+            planner,
+            json_string(run->trace.requests == 0
+                            ? "The program sent no request to the front door."
+                            : "The program did not read or write an item, so no fault applies."),
+            result);
     else if (planner->phase <= SECOND_PLAIN && has_only_errors(run))
         give_up(planner, json_string("No call on an item succeeded, even without a fault."),
                 result);
@@ -374,10 +375,10 @@ static void record_replay(struct planner *planner, const struct run *run)
         give_up(planner, json_string("The program passed, but it had reset the data."), result);
     else if (!run->came || (!run->struck && !passed))
         give_up(planner,
-                json_sprintf("%s, but the story did not strike: %s.",
+                json_sprintf("%s, but no fault was injected: %s.",
                              passed ? "The program passed" : failure_of(result),
-                             run->came ? "its fault could change nothing at its call"
-                                       : "the program did not make its call"),
+                             run->came ? "the fault would have had no effect on its call"
+                                       : "the program never made the story's call"),
                 result);
     else if (!run->struck)
         planner->harmless++;

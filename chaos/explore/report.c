@@ -50,7 +50,8 @@ const char *explore_report_doubt(const json_t *report)
     if (explore_coverage_doubt(report) != NULL)
         return explore_coverage_doubt(report);
     if (unmatched > json_get_whole(report, "points") / 9 && json_get_whole(report, "wide") == 0)
-        return "Over a tenth of the calls got no story, so the search cannot pass.";
+        return "Over a tenth of the calls differ between runs and got no fault, so the search "
+               "cannot pass.";
     return NULL;
 }
 
@@ -132,7 +133,6 @@ static struct phrase count_stories(uint64_t count)
 
 void explore_report_headline(const json_t *report, struct buf *to)
 {
-    const json_t *coverage = json_object_get(report, "coverage");
     uint64_t untried = json_get_whole(report, "untried");
     buf_printf(to, "%s, %s", text_counted(json_get_whole(report, "points"), "request").text,
                text_counted(json_get_whole(report, "runs"), "run").text);
@@ -141,11 +141,7 @@ void explore_report_headline(const json_t *report, struct buf *to)
         if (count > 0 || list == EXPLORE_FINDINGS)
             buf_printf(to, ", %s", text_counted(count, explore_report_lists[list].noun).text);
     }
-    if (json_get_whole(coverage, "targets") > 0 && !explore_report_is_shard(report))
-        buf_printf(to, ". %s of %s met", text_count(json_get_whole(coverage, "met")).text,
-                   text_counted(json_get_whole(coverage, "targets"), "target").text);
-    if (json_get_whole(coverage, "excused") > 0 && !explore_report_is_shard(report))
-        buf_printf(to, ", %s excused", text_count(json_get_whole(coverage, "excused")).text);
+    explore_coverage_headline(report, to);
     if (json_get_text(report, "problem") != NULL)
         buf_append_text(to, ". The search has no verdict.");
     else if (explore_report_doubt(report) != NULL)
@@ -162,7 +158,7 @@ void explore_report_headline(const json_t *report, struct buf *to)
 void explore_report_untried(const json_t *report, struct buf *to)
 {
     static const char *const causes[][2] = {
-        {"missed", "the fault found no request to strike."},
+        {"missed", "the program never made the call that was to get the fault."},
         {"erased", "the restarted program reset the cluster, which erased what the crash had left. "
                    "Search for crashes without a helper's start or fixture."},
         {"unretried",
@@ -244,9 +240,10 @@ static void note_unfitted(const json_t *report, json_t *notes)
         for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
             const struct request_fault_info *info = request_fault_info(kind);
             if (json_is_string(name) && strcmp(json_string_value(name), info->name) == 0)
-                json_array_append_new(
-                    notes, json_sprintf("The fault %s found no call to strike. It strikes %s.",
-                                        info->name, info->fits));
+                json_array_append_new(notes,
+                                      json_sprintf("The fault `%s` was not tried. It applies only "
+                                                   "to %s, and the search saw none.",
+                                                   info->name, info->fits));
         }
 }
 
@@ -255,7 +252,7 @@ void explore_report_notes(const json_t *report, struct buf *to)
     static const struct {
         const char *member, *noun, *rest;
     } counts[] = {
-        {"harmless", "fault", "could change nothing when the call came."},
+        {"harmless", "fault", "had no effect on the call."},
         {"held_failures", "run",
          "failed before the Region was lost, while its newest writes were held back. The program "
          "may rely on fast replication."},

@@ -78,14 +78,15 @@ const char *explore_coverage_doubt(const json_t *report)
     const json_t *coverage = json_object_get(report, "coverage");
     if (json_get_whole(coverage, "met") + json_get_whole(coverage, "excused") <
         json_get_whole(coverage, "targets"))
-        return "Not every target has met its fault, so the search cannot pass.";
+        return "The search cannot pass until it has tried them all.";
     /* With one of the other kinds, such a search has always passed. */
     unsigned kinds = kinds_of(report, "faults");
     if (coverage != NULL && kinds != 0 && (kinds & REQUEST_KINDS_ADDED) == kinds &&
         kinds_of(coverage, "fitting_kinds") == 0)
         return "The chosen faults apply to no call, so the search has no verdict.";
     if (kinds_of(coverage, "unfinished_kinds") != 0)
-        return "The search ended before it had looked past its failures, so it cannot pass.";
+        return "The search ended before it had checked the failed tests for further bugs, so it "
+               "cannot pass.";
     return NULL;
 }
 
@@ -147,6 +148,20 @@ void explore_coverage_add(json_t *sum, const json_t *report)
 
 /* ---- Sentences ---- */
 
+/* Leaves a full count out unless the search has passed, because it would read as a success. */
+void explore_coverage_headline(const json_t *report, struct buf *to)
+{
+    const json_t *coverage = json_object_get(report, "coverage");
+    uint64_t met = json_get_whole(coverage, "met"), targets = json_get_whole(coverage, "targets");
+    if (targets == 0 || explore_report_is_shard(report) ||
+        (met == targets && explore_report_exit(report) != EXPLORE_PASS))
+        return;
+    buf_printf(to, ". Tried %s of %s of fault and call shape", text_count(met).text,
+               text_counted(targets, "combination").text);
+    if (json_get_whole(coverage, "excused") > 0)
+        buf_printf(to, " (%s not required)", text_count(json_get_whole(coverage, "excused")).text);
+}
+
 static void name_kinds(unsigned kinds, struct buf *to)
 {
     uint32_t count = (uint32_t)__builtin_popcount(kinds), named = 0;
@@ -188,10 +203,11 @@ static json_t *describe_left(const json_t *report, const char *names)
     const char *budget =
         json_get_flag(report, "complete") ? json_get_text(report, "ended_by") : NULL;
     if (budget == NULL && json_get_flag(report, "complete"))
-        return json_sprintf("These targets are not met, and more time would not help. In the runs "
-                            "with their fault, their calls did not come, or a test timed out:%s",
-                            names);
-    return json_sprintf("These targets are not met yet. That would take %s%s%s:%s",
+        return json_sprintf(
+            "These combinations were not tried, and more time would not help. In the runs "
+            "with their fault, their calls did not come, or a test timed out:%s",
+            names);
+    return json_sprintf("These combinations were not tried yet. They would take %s%s%s:%s",
                         estimate(coverage).text, budget != NULL ? ", so raise --" : "",
                         budget != NULL ? budget : "", names);
 }
@@ -215,14 +231,15 @@ void explore_coverage_notes(const json_t *report, json_t *notes)
                                            estimate(coverage).text));
     if (varying.len > 0)
         json_array_append_new(
-            notes, json_sprintf(
-                       "These targets are not met, and a run without a fault lacks their calls. "
-                       "%s:%s",
-                       json_get_whole(coverage, "excused") > 0
-                           ? "They are at most a tenth of the calls, so they are excused"
-                           : "They are over a tenth of the calls. Your runner may skip tests that "
-                             "it has cached, or the program may build its expressions at random",
-                       buf_text(&varying)));
+            notes,
+            json_sprintf(
+                "These combinations were not tried, because only some runs make their calls. "
+                "%s:%s",
+                json_get_whole(coverage, "excused") > 0
+                    ? "They are at most a tenth of the calls, so the search can pass without them"
+                    : "They are over a tenth of the calls. Your runner may skip tests that "
+                      "it has cached, or the program may build its expressions at random",
+                buf_text(&varying)));
     if (kinds.len > 0)
         json_array_append_new(
             notes, json_sprintf("These kinds of faults were not tried: %s.", buf_text(&kinds)));

@@ -35,6 +35,8 @@ void explore_coverage_sum(json_t *coverage);
 void explore_coverage_add(json_t *sum, const json_t *report);
 /* Why the coverage is too small for a pass. NULL: it is enough. */
 const char *explore_coverage_doubt(const json_t *report);
+/* Appends how many targets were tried. Users read "combination" for a target. */
+void explore_coverage_headline(const json_t *report, struct buf *to);
 /* Appends notes that name the unmet targets, and the kinds that were not tried. */
 void explore_coverage_notes(const json_t *report, json_t *notes);
 

@@ -212,7 +212,7 @@ static bool parse_wide(struct bytes kind_name, struct bytes text, struct arena *
     if (!request_fault_parse(kind_name, error, &kind))
         return false;
     if (!request_fault_is_wide(kind))
-        return text_fail(error, "%s strikes single calls: expected " FORM,
+        return text_fail(error, "%s applies only to single calls: expected " FORM,
                          request_fault_info(kind)->name);
     while (!all && (shapes.count == 0 || text.len > 0))
         if (!shape_parse(take_until(&text, ','), &shapes.at[shapes.count++]))

@@ -183,7 +183,7 @@ void trial_next(struct planner *planner)
     if (planner->phase == FIRST_REPLAY)
         planner->trial_in_groups = groups_exist(planner, planner->suspect.failures);
     if (planner->trial_in_groups)
-        groups_select(planner, planner->suspect.failures, planner->suspect.story.wide);
+        groups_select(planner, planner->suspect.failures, story_hits_many(&planner->suspect.story));
 }
 
 /* ---- Results ---- */

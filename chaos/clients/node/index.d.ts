@@ -415,7 +415,7 @@ export interface ReportAnswer {
 
 export interface SearchReport {
   runs: number;
-  /** The calls that a fault could strike. */
+  /** The calls that could get a fault. */
   points: number;
   stories: number;
   /** The stories that did not run, or whose call never came. */

@@ -70,8 +70,9 @@ static struct phrase describe_progress(const struct jobs *jobs)
     if (sum_progress(jobs, "runs") < PLAIN_RUNS * (uint64_t)plan->job_count)
         return text_phrase("the first two runs show the program's calls");
     if (plan->job_count == 1 && plan->shard.count == 0 && sum_progress(jobs, "targets") > 0)
-        found = text_phrase("%s of %s, %s", text_count(sum_progress(jobs, "met")).text,
-                            text_counted(sum_progress(jobs, "targets"), "target").text, found.text);
+        found = text_phrase("%s of %s tried, %s", text_count(sum_progress(jobs, "met")).text,
+                            text_counted(sum_progress(jobs, "targets"), "combination").text,
+                            found.text);
     if (spent_ms >= time_ms)
         return text_phrase("%s, time is up: only confirming", found.text);
     unsigned left =

@@ -124,7 +124,7 @@ class Command(unittest.TestCase):
 
     def test_a_search_out_of_time_names_its_unmet_targets(self):
         text = self.search(3, "--time", "1ms")
-        self.assertRegex(text, r"(?s)0 of 1 target.*\(1 run.*raise --time:\n  lost-answer at UpdateItem on points")
+        self.assertRegex(text, r"(?s)0 of 1 combination.*\(1 run.*raise --time:\n  lost-answer at UpdateItem on points")
         self.assertRegex(text, "\nrun 2, no fault: passed .*only confirming")
         self.assertEqual([self.report()["coverage"][name] for name in ("targets", "met", "excused")], [1, 0, 0])
 

@@ -98,11 +98,11 @@ static void test_each_outcome_has_its_words_and_code(void **state)
         {"{}", 0, "0 findings. All stories were tried.", "failures=\"0\" errors=\"0\""},
         {"{'stories': 0}", 0, "There was no story to try.", "errors=\"0\""},
         {"{'untried': 5, 'missed': 2}", 0,
-         "5 stories were not tried.\n\nNot tried: 5 of 27 stories. In 2 stories, the fault found "
-         "no request to strike. The budget of runs or time left out 3.\n",
+         "5 stories were not tried.\n\nNot tried: 5 of 27 stories. In 2 stories, the program "
+         "never made the call that was to get the fault. The budget of runs or time left out 3.\n",
          "errors=\"0\""},
         {"{'shard': {'index': 1, 'count': 4}}", 0, "27 stories in shard 2 of 4.", "errors=\"0\""},
-        {"{'harmless': 6}", 0, "\n6 faults could change nothing", "errors=\"0\""},
+        {"{'harmless': 6}", 0, "\n6 faults had no effect", "errors=\"0\""},
         {"{'retrying_ms': 25000}", 0, "AWS_MAX_ATTEMPTS", "errors=\"0\""},
         {"{'hazards': [" FINDING "]}", 0, "Hazards that no assertion noticed:\n\n1. ",
          "skipped=\"1\" tests=\"2\" failures=\"0\" errors=\"0\""},

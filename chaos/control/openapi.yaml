@@ -1600,6 +1600,7 @@ components:
         to: {type: string, description: The Region that receives.}
         state: {type: string, enum: [up, cut], description: Whether bytes pass.}
         delay_ms: {type: integer, description: How much longer each byte takes.}
+        configured_delay_ms: {type: integer, description: Its delay without a fault. Present while above 0.}
         lag_ms: {type: integer, description: The configured mean lag of eventual tables. Present while above 0.}
         connections: {type: integer, description: The connections that are open.}
         passed_bytes: {type: integer, description: The bytes that it has delivered to `to`.}

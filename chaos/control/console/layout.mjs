@@ -10,6 +10,7 @@ export const NODE = 27;
 export const LINE = 17; // of text
 const CAPTION = { width: 128, height: 3 * LINE };
 const GAP = 8;
+const RADIUS_MIN = 220; // horizontal, so that the links of a low map have room for their labels
 const STEP = 3; // between the points of a curve, and the least distance from them to a label
 export const COMPACT_MAX = 4; // Regions; a larger ring needs room for captions at its sides
 
@@ -25,7 +26,7 @@ export function places(count, width, height) {
     return high - low < 0.01 ? 0 : (2 * (point[axis] - low)) / (high - low) - 1;
   };
   const wide = count > COMPACT_MAX;
-  const rx = Math.min(width / 2 - (wide ? CAPTION.width + NODE + GAP : CAPTION.width / 2), height * 0.6);
+  const rx = Math.min(width / 2 - (wide ? CAPTION.width + NODE + GAP : CAPTION.width / 2), Math.max(height * 0.6, RADIUS_MIN));
   const ry = height / 2 - NODE - GAP - CAPTION.height;
   return ring.map((point) => {
     const [x, y] = [width / 2 + rx * stretched(point, "x"), height / 2 + ry * stretched(point, "y")];

@@ -17,8 +17,8 @@ function linkLabels(link, crowd) {
   if (link.kind === "cut") return link.pending ? [`cut · ${formatCount(link.pending)} waiting`, "cut"] : ["cut"];
   if (link.idle || (crowd && link.kind === "up")) return [];
   const parts = [];
-  if (link.lag !== null) parts.push(formatMs(link.lag));
-  if (link.delay_ms > 0) parts.push(`delay ${formatMs(link.delay_ms)}`);
+  if (link.pending > 0) parts.push(formatMs(link.lag));
+  if (link.delayed) parts.push(`delay ${formatMs(link.delay_ms)}`);
   return parts.length > 1 ? [parts.join(" · "), parts[0]] : parts;
 }
 
@@ -106,6 +106,7 @@ export class ClusterMap {
 
   show(view) {
     this.view = view;
+    this.holder.classList.toggle("row", view.regions.size <= 2);
     this.holder.classList.toggle("large", view.regions.size > COMPACT_MAX);
     const [width, height] = [this.svg.clientWidth, this.svg.clientHeight];
     if (!width || !height) return;

@@ -109,11 +109,13 @@ function linkOf(status, link, regions) {
     view.pending = lines.reduce((sum, line) => sum + line.pending, 0);
     view.oldest = Math.max(...lines.map((line) => (line.pending > 0 ? line.oldest_ms : 0)));
     const usual = Math.max(...lines.map((line) => line.lag_p50_ms));
-    view.lag = view.pending > 0 ? Math.max(usual, view.oldest) : usual > 0 ? usual : null;
+    view.lag = view.pending > 0 ? Math.max(usual, view.oldest) : 0;
   }
   view.held = ends.find((end) => end.isolated)?.name ?? null;
   view.idle = ends.some((end) => end.state === "dead");
-  view.kind = link.state === "cut" ? "cut" : link.delay_ms > 0 || view.oldest > 1000 ? "late" : "up";
+  view.delayed = link.delay_ms > (link.configured_delay_ms ?? 0);
+  const behind = view.oldest > 1000 + 2 * (link.lag_ms ?? 0); // a write may wait twice the configured mean
+  view.kind = link.state === "cut" ? "cut" : view.delayed || behind ? "late" : "up";
   view.condition = view.held ? "isolated" : link.state;
   return view;
 }
@@ -158,11 +160,19 @@ export function viewOf(status, before) {
   return { regions, links, tables: tablesOf(status, regions, before), faults: status.faults };
 }
 
+/** @type {(view: any) => {text: string, note: string, tone: string}} */
+function lagOf(view) {
+  const behind = [...view.links.values()].filter((link) => link.pending > 0).sort((a, b) => b.lag - a.lag)[0];
+  if (behind) return { text: formatMs(behind.lag), note: behind.key, tone: behind.kind === "up" ? "" : "warn" };
+  const silent = [...view.regions.values()].find((region) => region.stale);
+  if (silent) return { text: "–", note: `unknown for ${silent.name}`, tone: "" };
+  return { text: "none", note: "no write is waiting", tone: "" };
+}
+
 export function figuresOf(view) {
   const serving = [...view.regions.values()].filter((region) => region.kind === "region");
   const up = serving.filter((region) => region.tone !== "bad" && region.state === "running" && region.heard);
   const risky = serving.filter((region) => region.onlyHere > 0);
-  const behind = [...view.links.values()].filter((link) => link.lag !== null).sort((a, b) => b.lag - a.lag)[0];
   const cut = [...view.links.values()].filter((link) => link.kind === "cut").length;
   const only = risky.map((region) => region.name).join(", ");
   const alone = view.tables.filter((table) => table.onlyIn).map((table) => table.name);
@@ -173,8 +183,7 @@ export function figuresOf(view) {
       note: only ? `only in ${only}` : "none waits for a replica",
       tone: risky.length ? "warn" : "" },
     alone: { text: formatCount(alone.length), note: alone.join(", "), tone: alone.length ? "warn" : "" },
-    lag: { text: formatMs(behind?.lag), note: behind ? behind.key : "nothing replicated yet",
-      tone: behind?.kind === "late" || behind?.kind === "cut" ? "warn" : "" },
+    lag: lagOf(view),
     conflicts: { text: formatCount(Math.max(0, ...serving.map((region) => region.conflicts ?? 0))),
       note: "noted in the ledger", tone: "" },
   };

@@ -13,7 +13,7 @@ from lib.browser import MISSING, Browser
 from lib.cluster import EUROPE, USA, Cluster, item, main, wait_until
 
 UNKNOWN = "unknown: quiet"
-HEIGHT = "return document.getElementById('missing').offsetHeight"
+HIDDEN = "return [...document.querySelectorAll('#missing, .told')].map((e) => e.scrollHeight - e.clientHeight)"
 # Plays steps on a panel of its own, with a clock that only the steps move. Gives the questions asked after each step.
 PACING = """
 return import("/missing.mjs").then(async ({ MissingPanel }) => {
@@ -88,7 +88,6 @@ class Panel(unittest.TestCase):
     def test_it_tells_the_three_kinds_apart(self):
         self.start()
         self.see_note(UNKNOWN, UNKNOWN, "no_request", status=3)
-        height = self.browser.run(HEIGHT)
         self.assertEqual(self.rows[0], ["Failover (RTO)", "unknown", "quiet"])
         self.cluster.make_global("orders")
         self.cluster.cut_both(USA, EUROPE)
@@ -108,14 +107,27 @@ class Panel(unittest.TestCase):
         self.assertIn("<b>c", self.browser.text("#missing"))
         self.cluster.client(EUROPE).put("orders", pk="past the front door")
         self.see_note("3 writes .*: bad", "0: ", "direct_writes")
-        self.assertEqual(self.browser.run(HEIGHT), height)
         for width, dark in itertools.product((390, 1280), (False, True)):
             self.browser.show(width, dark=dark)
+            self.assertEqual(self.browser.run(HIDDEN), [0, 0])
             self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), width)
             self.assertEqual(self.browser.run(CONTRASTS), [])
             if SHOTS:
                 self.browser.picture(os.path.join(SHOTS, f"console-missing-{width}-{dark:d}.png"), height=1000)
         self.assertEqual(self.browser.said, [])
+
+    def test_an_idle_cluster_shows_no_lag_on_a_small_map(self):
+        self.start("--realistic")
+        self.cluster.make_global("orders")
+        self.cluster.cut(USA, EUROPE)
+        self.write(USA, "a")
+        wait_until("the write shows as lag", lambda: self.browser.text("#note-lag") == f"{USA} to {EUROPE}")
+        self.cluster.command("heal")
+        wait_until("no lag is shown", lambda: self.browser.text("#figure-lag") == "none" and self.browser.run(
+            "return [...document.querySelectorAll('#map .lag.up')].map((e) => e.textContent)") == ["", ""])
+        self.assertLess(self.browser.run("return document.getElementById('map').parentNode.offsetHeight"), 420)
+        if SHOTS:
+            self.browser.picture(os.path.join(SHOTS, "console-idle.png"), height=1500)
 
     def test_lost_keys_are_links(self):
         self.start()

@@ -434,8 +434,10 @@ class Console(ClusterTest):
 
     def test_nothing_moves(self):
         places = lambda: self.browser.run(
+            "const { bottom } = document.getElementById('missing').getBoundingClientRect();"  # only the report grows
             "return [...document.querySelectorAll('button, input, h1, h2, h3, dt:not(#missing *), td, th')]"
-            ".map((node) => { const { x, y } = node.getBoundingClientRect(); return [node.tagName, x, y]; })")
+            ".map((node) => { const { x, y } = node.getBoundingClientRect();"
+            "  return [node.tagName, x, y < bottom ? y : y - bottom]; })")
         for width in (390, 1280):
             with self.subTest(width=width):
                 self.browser.show(width)

@@ -2,6 +2,7 @@
 /* Writes DATA/sandbox: the resolver's settings, and the CA in the forms that clients read. */
 
 #include <errno.h>
+#include <sys/utsname.h>
 
 #include "chaos/base/os/paths.h"
 #include "chaos/base/text/file.h"
@@ -31,9 +32,18 @@ static bool save(const struct sandbox *sandbox, const char *name, struct bytes c
            text_fail(error, "%s can't be written: %s", path, strerror(errno));
 }
 
+/* Returns resolv.conf. `search .` keeps the C library from appending the domain of the machine's
+ * name. It also makes glibc repeat each failed query, so it is left out if there is no domain. */
+static const char *resolver_settings(void)
+{
+    struct utsname machine;
+    return uname(&machine) == 0 && strchr(machine.nodename, '.') == NULL
+               ? "nameserver " SANDBOX_RESOLVER_HOST "\n"
+               : "nameserver " SANDBOX_RESOLVER_HOST "\nsearch .\n";
+}
+
 bool sandbox_write_files(struct sandbox *sandbox, struct buf *error)
 {
-    static const char resolv[] = "nameserver " SANDBOX_RESOLVER_HOST "\nsearch .\n";
     const struct certificate *authority = &sandbox->cluster->tls.issuer->authority;
     struct buf nsswitch cleanup(buf_deinit) = {0}, store cleanup(buf_deinit) = {0};
     char *path cleanup(text_release) = text_new("%s/sandbox", sandbox->cluster->data);
@@ -42,7 +52,7 @@ bool sandbox_write_files(struct sandbox *sandbox, struct buf *error)
         return text_fail(error, "directory %s can't be made: %s", path, strerror(errno));
     make_nsswitch(&nsswitch);
     certificate_encode_trust_store(authority, &store);
-    return save(sandbox, NETWORK_RESOLV_FILE, bytes_text(resolv), error) &&
+    return save(sandbox, NETWORK_RESOLV_FILE, bytes_text(resolver_settings()), error) &&
            save(sandbox, NETWORK_NSSWITCH_FILE, buf_view(&nsswitch), error) &&
            save(sandbox, EXEC_TRUST_STORE_FILE, buf_view(&store), error) &&
            certificate_save(authority, sandbox->directory, EXEC_CA_FILE, NULL, error);

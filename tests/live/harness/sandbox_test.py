@@ -233,6 +233,8 @@ class Reports(Case):
         self.assertEqual(self.inside(f"put('{USA}', 'b')"), "gaierror")
         report = self.report()
         notes.none(report, "no_lookup_failed", "dns_without_sandbox")
+        if "." not in os.uname().nodename:  # else glibc asks twice
+            notes.one(report, "failed_lookups", count=1)
         notes.one(report, "unknown_names", names=unknown)
         notes.one(report, "outside_sandbox", regions=[EUROPE])
         self.command("heal")

@@ -123,11 +123,15 @@ void first_screen_print(const struct first_screen *screen)
                : "");
     printf("  %-16s %s://%s   picks the region that a request is signed for\n", "front door",
            scheme, door);
-    cluster_each(region, cluster)
-        printf("  %-16s %s://%s%s\n", region->name, scheme, region->dial,
+    cluster_each(region, cluster) {
+        char endpoint[ADDRESS_MAX];
+        address_print(&region->endpoint, endpoint);
+        printf("  %-16s %s://%s%s\n", region->name, scheme,
+               region->witness ? region->dial : endpoint,
                region_is_forgotten(region) ? "   forgotten: not started"
                : region->witness           ? "   witness: takes no requests"
                                            : "");
+    }
     printf("  %-16s http://%s   a page for your browser, and the control API\n", "console",
            control);
     if (cluster->stacks != NULL)

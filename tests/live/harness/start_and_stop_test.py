@@ -74,6 +74,13 @@ class Life(unittest.TestCase):
             self.assert_gone(up)
             self.assertNotIn("Sanitizer", log.read())
 
+    def test_the_first_screen_lists_the_endpoints(self):
+        lines = self.tidemark("up", "--detach", *SMALL).stdout.splitlines()
+        listed = dict(line.split()[:2] for line in lines if " http://" in line)
+        self.addCleanup(self.tidemark, "stop", "--control", listed["console"])
+        region = json.loads(self.tidemark("status", "--json", "--control", listed["console"]).stdout)["regions"][0]
+        self.assertEqual(listed[region["name"]], f"http://{region['endpoint']}")
+
     def test_a_detached_cluster_serves_until_it_is_stopped(self):
         up = self.detach()
         client = Client(USA, port_of(up["endpoint"]))

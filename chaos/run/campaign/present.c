@@ -5,6 +5,7 @@
 
 #include <inttypes.h>
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/facts.h"
@@ -117,6 +118,12 @@ void present_summary(const struct campaign *campaign, struct buf *to)
          figure < SHARE_FIGURE_COUNT && campaign->plan.mode_count == 0; figure++) {
         buf_printf(to, "  %s: ", share_figures[figure].name);
         present_figure(campaign, figure, to);
+        buf_append_u8(to, '\n');
+    }
+    const char *assumed = json_get_text(campaign->spread.first, "assumed");
+    if (assumed != NULL) {
+        buf_append_text(to, "  Assumed: ");
+        text_line(bytes_text(assumed), SIZE_MAX, to);
         buf_append_u8(to, '\n');
     }
     for (uint32_t i = 0; i < campaign->failure_count && i < FAILURES_PRINTED_MAX; i++) {

@@ -88,6 +88,10 @@ static void add_observed(struct overview *overview, const struct campaign *campa
 {
     const struct spread *spread = &campaign->spread;
     uint64_t began_ms = json_get_whole(spread->first, "began_ms");
+    struct buf overwritten cleanup(buf_deinit) = {0};
+    put_span(&spread->overwritten, METRIC_LOST_UPDATES, &overwritten);
+    overview_add(&overview->headline, "plain", "Overwritten in a run", buf_text(&overwritten));
+    overview->assumed = json_get_text(spread->first, "assumed");
     if (began_ms > 0)
         overview->origin =
             text_phrase("%s · %s", overview->origin.text, overview_date(began_ms).text);

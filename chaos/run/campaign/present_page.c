@@ -13,10 +13,16 @@
 
 enum { FAILURES_SHOWN_MAX = 1000 };
 
+/* Whether some run had a value above 0. A histogram of zeros says no more than the summary. */
+static bool has_chart(const struct campaign *campaign, enum share_figure figure)
+{
+    return campaign->figures[figure].worst > 0;
+}
+
 /* Chooses the one chart of the first screen. */
 static enum share_figure first_figure(const struct campaign *campaign)
 {
-    return campaign->figures[SHARE_FAILOVER].known > 0 ? SHARE_FAILOVER : SHARE_RPO_COUNT;
+    return has_chart(campaign, SHARE_FAILOVER) ? SHARE_FAILOVER : SHARE_RPO_COUNT;
 }
 
 static void put_header(struct page *page, const struct campaign *campaign)
@@ -25,7 +31,7 @@ static void put_header(struct page *page, const struct campaign *campaign)
     present_overview(campaign, &overview);
     page_begin(page, PRESENT_PAGE_TITLE, overview.title);
     page_overview(page, &overview);
-    if (campaign->figures[first_figure(campaign)].known > 0)
+    if (has_chart(campaign, first_figure(campaign)))
         present_chart(page, campaign, first_figure(campaign));
     page_put(page, "</header>\n<main>\n");
 }
@@ -41,7 +47,7 @@ static void put_distributions(struct page *page, const struct campaign *campaign
     }
     page_put(page, "</dl>\n");
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++)
-        if (campaign->figures[figure].known > 0 && figure != first_figure(campaign))
+        if (has_chart(campaign, figure) && figure != first_figure(campaign))
             present_chart(page, campaign, figure);
 }
 

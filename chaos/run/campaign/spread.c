@@ -6,12 +6,25 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/overview.h"
 #include "conflict/base/array.h"
 
 #define VALUE_MAX 1e9 /* seconds or writes */
 
 const char *const spread_consistencies[] = {"eventual", "strong", "regional"};
+
+/* Gives the run's overwritten writes in the form of a table's row. */
+static json_t *total_new(const struct outcome *outcome)
+{
+    const char *name = scenario_metric_name(METRIC_LOST_UPDATES);
+    const struct range range = measure(outcome, METRIC_LOST_UPDATES);
+    if (outcome->exit == OUTCOME_HARNESS)
+        return json_null();
+    return range_is_exact(range)
+               ? json_pack("{s{sI}}", "figures", name, (json_int_t)range.least)
+               : json_pack("{s{so}}", "bounds", name, facts_bounds(METRIC_LOST_UPDATES, range));
+}
 
 json_t *spread_overview_new(const struct outcome *outcome)
 {
@@ -28,9 +41,11 @@ json_t *spread_overview_new(const struct outcome *outcome)
         const json_t *note = outcome->expects[i].note;
         json_object_set(targets, note_label(note), json_object_get(note, "result"));
     }
-    return json_pack("{sI,sO*,so,so,sb}", "began_ms", (json_int_t)outcome->evidence->began_wall_ms,
-                     "events", overview.events, "targets", targets, "tables", tables, "cut",
-                     json_array_size(outcome->table_rows) > OVERVIEW_ROWS_MAX);
+    return json_pack("{sI,sO*,so,so,sb,so,so}", "began_ms",
+                     (json_int_t)outcome->evidence->began_wall_ms, "events", overview.events,
+                     "targets", targets, "tables", tables, "cut",
+                     json_array_size(outcome->table_rows) > OVERVIEW_ROWS_MAX, "assumed",
+                     text_json_new(overview.assumed), "total", total_new(outcome));
 }
 
 /* Counts a run for the entry of this name, and returns the entry. NULL: the list is full. */
@@ -88,6 +103,7 @@ void spread_add(struct spread *spread, json_t *overview, uint64_t seed)
         spread->first_seed = seed;
     }
     spread->cut |= json_get_flag(overview, "cut");
+    add_figure(&spread->overwritten, json_object_get(overview, "total"), METRIC_LOST_UPDATES, seed);
     json_each_member(name, result, json_object_get(overview, "targets"))
         spread->cut |= count_run(&spread->targets, name, json_string_value(result)) == NULL;
     json_each(row, json_object_get(overview, "tables")) {
@@ -134,6 +150,7 @@ static void sort_list(struct spread_list *list)
 
 void spread_sort(struct spread *spread)
 {
+    distribution_sort(&spread->overwritten.exact);
     sort_list(&spread->tables);
     sort_list(&spread->targets);
 }
@@ -151,6 +168,7 @@ static void deinit_list(struct spread_list *list)
 
 void spread_deinit(struct spread *spread)
 {
+    distribution_deinit(&spread->overwritten.exact);
     deinit_list(&spread->tables);
     deinit_list(&spread->targets);
     json_decref(spread->first);

@@ -40,7 +40,8 @@ struct spread_list {
 /* Zeroed at first. */
 struct spread {
     struct spread_list tables, targets;
-    json_t *first; /* the overview of the lowest seed */
+    struct spread_figure overwritten; /* in all tables of a run */
+    json_t *first;                    /* the overview of the lowest seed */
     uint64_t first_seed;
     bool cut; /* some tables or targets are left out */
 };

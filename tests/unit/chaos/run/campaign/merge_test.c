@@ -322,7 +322,8 @@ static void test_a_spread_hides_no_loss(void **state)
 {
     (void)state;
     static const char *const overviews[] = {
-        "{\"tables\":[{\"table\":\"a|b\",\"result\":\"pass\",\"figures\":{\"rpo_count\":0}}]}",
+        ("{\"tables\":[{\"table\":\"a|b\",\"result\":\"pass\",\"figures\":{\"rpo_count\":0}}],"
+         "\"total\":{\"figures\":{\"lost_updates\":68}}}"),
         ("{\"tables\":[{\"table\":\"a|b\",\"result\":\"wrong\",\"figures\":{\"failover\":-1},"
          "\"bounds\":{\"rpo_count\":{\"at_least\":7}}}]}"),
         "{\"tables\":[3],\"targets\":{\"x\":[]},\"events\":[null]}"};
@@ -344,12 +345,33 @@ static void test_a_spread_hides_no_loss(void **state)
         strstr(buf_text(&text),
                "|---|\n| a\\|b (in 2 runs) | none | unknown in 2 runs | 0 writes; at least 7 in 1 "
                "run | unknown in 2 runs | broken in 1 run, met in 1 run |\n"));
+    assert_non_null(strstr(buf_text(&text), "68; unknown in 2 runs"));
+}
+
+static void test_a_figure_that_is_always_zero_has_no_histogram(void **state)
+{
+    (void)state;
+    for (uint64_t lost = 0; lost < 2; lost++) {
+        const struct share_plan plan = plan_of(1, 1, 1);
+        struct campaign campaign cleanup(campaign_deinit) = {0};
+        struct buf file cleanup(buf_deinit) = {0}, page cleanup(buf_deinit) = {0};
+        struct share_run run = share_run_at(&plan, 0);
+        run.again = (struct share_command){{"chaos"}, 1};
+        run.figures[SHARE_RPO_COUNT] = lost;
+        share_plan_encode(&plan, &file);
+        share_run_encode(&run, &file);
+        add_bytes(&campaign, "shard", buf_view(&file));
+        assert_true(campaign_conclude(&campaign));
+        present_page(&campaign, &page);
+        assert_int_equal(strstr(buf_text(&page), "<figure") != NULL, lost);
+    }
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_spread_hides_no_loss),
+        cmocka_unit_test(test_a_figure_that_is_always_zero_has_no_histogram),
         cmocka_unit_test(test_a_place_counts_from_0_or_1),
         cmocka_unit_test(test_the_shares_have_each_run_once),
         cmocka_unit_test(test_any_number_of_shares_gives_one_result),

@@ -172,6 +172,8 @@ void evidence_fault_begin(struct evidence_fault *record, struct arena *arena,
                                       .evidence = ""};
     if (spec->verb == VERB_LINK_DELAY || spec->verb == VERB_REPLICATION_LAG)
         record->setting = spec->delay_ns / 1000000;
+    else if (spec->verb == VERB_CLIENT_BLOCK)
+        record->setting = spec->how;
     evidence_fault_aim(record, arena, faults, fault);
 }
 

@@ -35,6 +35,10 @@ NOTE(STRANDED, REMARK, "", "{count} write[ is|s are] stranded, and count[s|] as 
      "[its|their] Region comes back.", "End the fault, and ask again.")
 NOTE(WERE_STRANDED, REMARK, "", "{count} write[ was|s were] stranded in a Region while it was "
      "down. Without its return, the RPO would have been {rpo}.")
+NOTE(OVERWRITTEN_WHEN, REMARK, "", "{-count}Writes were overwritten< before the outage "
+     "({before}),>< during the outage ({during}),>< after the outage had ended ({after}),>< at an "
+     "unknown time ({unknown})>.",
+     "<Wait for replication to catch up before you fail back.{-failback}>")
 NOTE(UNREADABLE, REMARK, "",
      "{count} write[ is|s are] stranded in a replica that cannot be read, and count[s|] as lost.")
 NOTE(PENDING, REMARK, "",
@@ -97,6 +101,7 @@ NOTE(WAIT, FIGURE, "Failover", "<{bound}: >from< {waited} before> {from} to {to}
 NOTE(WAIT_OF_ONE, FIGURE, "Failover",
      "<{bound}: >the duration of a single request, {from}<, after {waited} in a queue>")
 NOTE(WAIT_OPEN, FIGURE, "Failover", "the wait began with {from}, and its end was not seen")
+NOTE(WAITED_FOR_RETURN, FIGURE, "Failover", "The longest wait ended only when {region} was back.")
 NOTE(NO_ERRORS, FIGURE, "Failover",
      "No request failed, so the failover time is that of the slowest write.")
 NOTE(STOOD_STILL, WARNING, "Failover", "Tidemark itself stood still for {duration} or more during "
@@ -389,8 +394,8 @@ DOUBT(FAULTS_UNSEEN, "{event}", "Inject fewer faults in one run.")
 DOUBT(OWN_PORT, "{regions} took requests at [its own port|their own ports], where Tidemark cannot "
       "time a wait.", "Send all requests to the front door, which is in AWS_ENDPOINT_URL_DYNAMODB.")
 DOUBT(NOT_CONNECTED, "Tidemark cannot see calls that failed to connect to {regions}, so the "
-      "program may have given up writes.", "To count errors, also try a fault that lets calls "
-      "connect, such as `api.error`.")
+      "program may have given up writes.", "Count the errors in your program<, or also try a fault "
+      "that lets calls connect, such as `api.error`{-untried}>.")
 DOUBT(PROXY_FAULT, "A proxy of yours had a toxic or was disabled, so requests may have waited "
       "where Tidemark cannot see them.", "Use the fault `client.block` instead.")
 DOUBT(PROXY_DELAY, "A proxy of yours added up to {duration} to each request.",

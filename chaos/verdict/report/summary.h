@@ -34,6 +34,8 @@ json_t *summary_events(struct summary *summary, const char *kind, enum note_code
 
 /* Returns whether anything has struck the cluster. */
 bool summary_faults(struct summary *summary);
+/* Counts the overwrites before, during and after the outages. */
+void summary_overwrites(struct summary *summary);
 void summary_waits(struct summary *summary, bool struck);
 void summary_untested(struct summary *summary);
 void summary_leader_gaps(struct summary *summary);
@@ -61,5 +63,10 @@ void summary_explain_requests(struct summary *summary);
 
 /* The Region of the gravest fault that struck one Region alone; else the first. */
 uint8_t summary_struck_region(const struct outcome *outcome);
+bool summary_has_fault(const struct outcome *outcome, enum scenario_verb verb);
+/* Names the Region whose return ended the longest wait; or returns NULL. */
+const char *summary_awaited_region(const struct outcome *outcome);
+/* Returns the part of a stray's line that a report may show. */
+struct bytes summary_stray_view(const struct evidence *evidence, uint32_t index);
 
 #endif

@@ -41,7 +41,8 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
     case GAP_OWN_PORT:
         return note_add(summary, NOTE_OWN_PORT, facts_regions_json(outcome, gap->regions));
     case GAP_NOT_CONNECTED:
-        return note_add(summary, NOTE_NOT_CONNECTED, facts_regions_json(outcome, gap->regions));
+        return note_add(summary, NOTE_NOT_CONNECTED, facts_regions_json(outcome, gap->regions),
+                        !summary_has_fault(outcome, VERB_API_ERROR));
     case GAP_PROXY_FAULT:
         return note_add(summary, NOTE_PROXY_FAULT);
     case GAP_PROXY_DELAY:

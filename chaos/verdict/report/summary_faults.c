@@ -5,6 +5,8 @@
 #include "chaos/verdict/report/summary.h"
 
 #include "chaos/verdict/history/items.h"
+#include "chaos/verdict/report/lost.h"
+#include "chaos/verdict/report/overwrites.h"
 #include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -36,6 +38,14 @@ uint8_t summary_struck_region(const struct outcome *outcome)
             gravest = fault;
     }
     return gravest == NULL ? 0 : (uint8_t)__builtin_ctzll(gravest->regions);
+}
+
+bool summary_has_fault(const struct outcome *outcome, enum scenario_verb verb)
+{
+    for (uint32_t i = 0; i < outcome->evidence->fault_count; i++)
+        if (outcome->evidence->faults[i].verb == verb && struck(&outcome->evidence->faults[i]))
+            return true;
+    return false;
 }
 
 /* ---- One fault ---- */
@@ -87,13 +97,34 @@ static uint64_t delay_ns(const struct outcome *outcome, const struct evidence_fa
                                          : 0;
 }
 
+/* Chooses the words around a fault's target. A run does not save the `how` of a command's fault. */
+static const struct scenario_phrase *phrase_of(const struct outcome *outcome,
+                                               const struct evidence_fault *fault)
+{
+    static const struct scenario_phrase isolated = {"", .after = " was isolated"};
+    static const struct scenario_phrase blocked = {"clients were blocked from ", .after = ""};
+    static const struct scenario_phrase blocks[] = {
+        [SCENARIO_BLACKHOLE] = {"", .after = " began to drop its clients' packets"},
+        [SCENARIO_REFUSE] = {"", .after = " began to refuse new connections"},
+        [SCENARIO_RESET] = {"", .after = " reset its clients' connections"},
+        [SCENARIO_STALL] = {"", .after = " began to stall its responses"}};
+    const struct scenario_phrase *usual = &scenario_verb_info(fault->verb)->phrase;
+    if (fault->verb == VERB_PARTITION && __builtin_popcountll(fault->regions) == 1)
+        return &isolated;
+    if (fault->verb != VERB_CLIENT_BLOCK)
+        return usual;
+    const struct scenario_fault *asked = scenario_find_fault(outcome->scenario, fault->id);
+    uint64_t how = outcome->evidence->unscripted ? fault->setting
+                   : asked != NULL               ? asked->how
+                                                 : UINT64_MAX;
+    return how == SCENARIO_CUT ? usual : how < array_len(blocks) ? &blocks[how] : &blocked;
+}
+
 static void add_fault(struct summary *summary, const struct evidence_fault *fault)
 {
-    static const struct scenario_phrase isolated = {"", " was isolated", SEVERITY_CUT_OFF};
     struct outcome *outcome = summary->outcome;
     const struct scenario_verb_info *verb = scenario_verb_info(fault->verb);
-    bool alone = fault->verb == VERB_PARTITION && __builtin_popcountll(fault->regions) == 1;
-    const struct scenario_phrase *phrase = alone ? &isolated : &verb->phrase;
+    const struct scenario_phrase *phrase = phrase_of(outcome, fault);
     const char *target = evidence_regions_text(outcome->evidence, fault->regions,
                                                &outcome->arena); /* without witnesses */
     if (fault->target != NULL &&
@@ -201,6 +232,51 @@ static uint32_t add_faults(struct summary *summary)
     }
     note_add(summary, NOTE_MORE_FAULTS, others, wipes);
     return named + others;
+}
+
+/* ---- When writes were overwritten ---- */
+
+/* With several outages, the greatest value counts. FAILBACK is AFTER, in the Region that returned.
+ */
+enum period { PERIOD_UNKNOWN, PERIOD_BEFORE, PERIOD_AFTER, PERIOD_FAILBACK, PERIOD_DURING };
+
+/* Places an overwrite in the time of one outage. A Region serves a little before its return is
+ * recorded, so a write that a dead Region took belongs to the nearer end. */
+static enum period period_of(struct overwrite overwrite, const struct evidence_fault *outage,
+                             uint64_t end_ns)
+{
+    uint64_t from_ns = outage->from_ns;
+    bool there = overwrite.region < SCENARIO_REGIONS_MAX &&
+                 outage->regions == UINT64_C(1) << overwrite.region;
+    if (there && scenario_verb_has(outage->verb, VERB_KILLS) && end_ns != UINT64_MAX)
+        from_ns = end_ns = from_ns + numbers_since(from_ns, end_ns) / 2;
+    if (overwrite.at_ns < from_ns)
+        return overwrite.at_ns == 0 ? PERIOD_UNKNOWN : PERIOD_BEFORE;
+    return overwrite.at_ns < end_ns ? PERIOD_DURING : there ? PERIOD_FAILBACK : PERIOD_AFTER;
+}
+
+void summary_overwrites(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct missing_writes *missing = &outcome->missing;
+    struct overwrite *overwrites cleanup(array_free) = overwrites_new(outcome);
+    uint64_t *periods cleanup(array_free) = xcalloc(missing->count, sizeof(*periods));
+    uint32_t counts[PERIOD_DURING + 1] = {0};
+    for (uint32_t i = 0; i < outcome->evidence->fault_count && missing->count > 0; i++) {
+        const struct evidence_fault *fault = &outcome->evidence->faults[i];
+        if (!struck(fault) || severity_of(fault) < SEVERITY_CUT_OFF)
+            continue;
+        uint64_t back = severity_of(fault) >= SEVERITY_DOWN ? back_ns(outcome, fault) : 0;
+        uint64_t end_ns = back != 0 ? back : fault->to_ns != 0 ? fault->to_ns : UINT64_MAX;
+        for (uint32_t j = 0; j < missing->count; j++)
+            numbers_raise(&periods[j], period_of(overwrites[j], fault, end_ns));
+    }
+    for (uint32_t i = 0; i < missing->count; i++)
+        counts[periods[i]] += lost_is_in(&missing->at[i], LOST_OVERWRITTEN);
+    uint32_t after = counts[PERIOD_AFTER] + counts[PERIOD_FAILBACK];
+    note_add(summary, NOTE_OVERWRITTEN_WHEN, counts[PERIOD_BEFORE] + counts[PERIOD_DURING] + after,
+             counts[PERIOD_BEFORE], counts[PERIOD_DURING], after, counts[PERIOD_UNKNOWN],
+             counts[PERIOD_FAILBACK]);
 }
 
 /* ---- Other events ---- */

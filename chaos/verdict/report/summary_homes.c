@@ -54,13 +54,30 @@ static void add_outage(struct summary *summary, uint32_t index)
 
 /* ---- Routing ---- */
 
+/* Cuts the line before its last column, which has the changed values. A saved run has only that
+ * line. A key that imitates the columns can only make the cut earlier. */
+struct bytes summary_stray_view(const struct evidence *evidence, uint32_t index)
+{
+    static const char after_key[] = "}  home ";
+    const char *line = evidence->homes.strays[index].text;
+    const char *home = evidence->no_values ? strstr(line, after_key) : NULL;
+    const char *changes = home != NULL ? strstr(home + strlen(after_key), "  ") : NULL;
+    return changes != NULL ? bytes_make(line, (size_t)(changes - line)) : bytes_text(line);
+}
+
+static const char *copy_stray(struct outcome *outcome, uint32_t index)
+{
+    return bytes_copy_text(&outcome->arena, summary_stray_view(outcome->evidence, index));
+}
+
 /* Returns the text of the table's first listed stray, or NULL. A failed assertion must name one,
  * because its cluster has usually ended when somebody reads it. */
-static const char *find_stray(const struct evidence_homes *homes, const char *table)
+static const char *find_stray(struct outcome *outcome, const char *table)
 {
+    const struct evidence_homes *homes = &outcome->evidence->homes;
     for (uint32_t i = 0; i < homes->stray_count; i++)
         if (homes->strays[i].table != NULL && strcmp(homes->strays[i].table, table) == 0)
-            return homes->strays[i].text;
+            return copy_stray(outcome, i);
     return NULL;
 }
 
@@ -74,7 +91,7 @@ static void add_finding(struct summary *summary, enum routing_finding_kind kind,
     switch (kind) {
     case ROUTING_STRAYS:
         note_add(summary, NOTE_ROUTING_STRAYS, table, found->count,
-                 find_stray(&outcome->evidence->homes, table));
+                 find_stray(summary->outcome, table));
         return;
     case ROUTING_FORWARDED:
         note_add(summary, NOTE_ROUTING_FORWARDED, found->count, table);
@@ -176,7 +193,7 @@ static void add_homes(struct summary *summary)
     if (homes->outage_count > 0 && !outcome->evidence->ongoing)
         add_outage(summary, homes->outage_count - 1);
     if (homes->stray_count > 0)
-        note_add(summary, NOTE_FIRST_STRAY, homes->strays[0].text);
+        note_add(summary, NOTE_FIRST_STRAY, copy_stray(summary->outcome, 0));
     for (uint32_t i = 0; i < homes->table_count; i++)
         note_add(summary, NOTE_RULES_ON_STRONG,
                  homes->tables[i].strong ? homes->tables[i].name : NULL);

@@ -322,6 +322,7 @@ void summary_missing(struct summary *summary)
     struct outcome *outcome = summary->outcome;
     add_headline(summary);
     add_stranded(summary);
+    summary_overwrites(summary);
     add_tables(summary);
     add_writes(summary);
     add_findings(summary, MISSING_RESURRECTED, NOTE_RESURRECTED);

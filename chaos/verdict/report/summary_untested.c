@@ -61,7 +61,8 @@ static void add_drill_warnings(struct summary *summary)
         return;
     note_add(summary, NOTE_FAILED_OVER_IN_PART,
              excused.count == 0 && outcome->failover.time.least.ended_by_repair &&
-                 outcome->failover.time.least.ns > RTO_HUNG_NS);
+                 outcome->failover.time.least.ns > RTO_HUNG_NS &&
+                 summary_awaited_region(outcome) != NULL);
     if (!has_met_threshold(outcome, METRIC_STRAYS) || judge_has_threshold(outcome, METRIC_ROUTED))
         return;
     const struct routing routing = routing_judge(outcome, NULL);

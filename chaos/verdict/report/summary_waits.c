@@ -4,6 +4,7 @@
 
 #include <math.h>
 
+#include "chaos/verdict/history/items.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/lost.h"
 #include "chaos/verdict/report/report.h"
@@ -137,19 +138,69 @@ static bool is_none(const struct outcome *outcome, struct range time, bool struc
            time.most < (struck ? (double)USER_PATIENCE_NS : INFINITY);
 }
 
-/* Names the Region whose return ended the longest wait; or returns NULL. */
-static const char *find_awaited_region(const struct outcome *outcome)
+/* Whether the request lay within that time, and went to its Region and table. */
+static bool is_within(const struct history_op *op, const struct failover_outage *span)
+{
+    return op->region == span->region && (span->table == 0 || op->table == span->table) &&
+           op->invoke_ns >= span->from_ns && op->return_ns <= span->to_ns;
+}
+
+/* Whether the Region acknowledged a write between two bad or slow requests of that time. Its fault
+ * was then partial, so there was no return to wait for. */
+static bool has_kept_serving(const struct history *history, struct failover_outage span)
+{
+    struct failover_outage between = {UINT64_MAX, 0, .table = span.table, .region = span.region};
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (is_within(op, &span) && failover_counts(op) && !rto_was_available(op)) {
+            numbers_lower(&between.from_ns, op->return_ns);
+            numbers_raise(&between.to_ns, op->invoke_ns);
+        }
+    }
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (is_within(op, &between) && failover_is_write(op) && op->outcome == HISTORY_OK)
+            return true;
+    }
+    return false;
+}
+
+/* Whether a fault that served no write held during the wait's first request. A delay whose response
+ * the client waited for is no such fault. */
+static bool began_in_full_stop(const struct evidence *evidence, const struct failover_wait *wait)
+{
+    const struct history_op *first = wait->from.op;
+    bool partial = false;
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        const struct failover_outage span = {fault->from_ns,
+                                             fault->to_ns != 0 ? fault->to_ns : UINT64_MAX,
+                                             .table = wait->to.op->table, .region = first->region};
+        if (!measure_stops_region(fault) || !(fault->regions >> first->region & 1) ||
+            span.from_ns > first->return_ns || span.to_ns < first->intended_ns)
+            continue;
+        partial = (fault->verb == VERB_API_DELAY && history_is_good(first)) ||
+                  has_kept_serving(wait->history, span);
+        if (!partial)
+            break;
+    }
+    return !partial;
+}
+
+const char *summary_awaited_region(const struct outcome *outcome)
 {
     const struct failover_wait *wait = &outcome->failover.time.least;
     const struct failover_outage *outage = &outcome->worst_outage;
     if (outcome_has_service(outcome))
         return outage->conduct > FAILOVER_IDLE && outcome->users.bad > 0 &&
-                       !failover_is_pause(outcome->users.longest.span.to_ns, outage->to_ns)
+                       !failover_is_pause(outcome->users.longest.span.to_ns, outage->to_ns) &&
+                       !has_kept_serving(&outcome->history, *outage)
                    ? facts_region(outcome, outage->region)
                    : NULL;
     if (outcome->failover.time.most.ended_by_repair)
         wait = &outcome->failover.time.most;
-    return outcome_is_program(outcome) && wait->ended_by_repair
+    return outcome_is_program(outcome) && wait->ended_by_repair &&
+                   began_in_full_stop(outcome->evidence, wait)
                ? facts_region(outcome, wait->to.op->region)
                : NULL;
 }
@@ -172,7 +223,10 @@ void summary_waits(struct summary *summary, bool struck)
         note_add(summary, NOTE_FAILOVER_ENDLESS);
     else
         note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
-    note_add(summary, NOTE_DID_NOT_FAIL_OVER, find_awaited_region(outcome));
+    note_add(summary,
+             outcome->worst_outage.conduct == FAILOVER_MOVED ? NOTE_WAITED_FOR_RETURN
+                                                             : NOTE_DID_NOT_FAIL_OVER,
+             summary_awaited_region(outcome));
     if (failover_is_latency(waits) && waits->failures == 0)
         note_add(summary, NOTE_NO_ERRORS);
     else if (waits->writes > 0 || waits->time.least.kind != 0)

@@ -15,7 +15,8 @@ from pathlib import Path
 from lib.browser import Browser
 from lib.cluster import DEADLINE, EUROPE, ROOT, USA, Cluster, wait_until
 
-CONSOLE_WIDTH, CONSOLE_HEIGHT, REPORT_WIDTH, REPORT_HEIGHT = 1280, 800, 1100, 640
+CONSOLE_WIDTH, REPORT_WIDTH = 1280, 1100
+BOTTOM = "return Math.ceil(document.getElementById(arguments[0]).getBoundingClientRect().bottom) + 12"
 
 
 def lose_a_region(cluster: Cluster) -> None:
@@ -40,12 +41,12 @@ def take(folder: Path) -> dict[str, str]:
         browser.open(cluster.control + "/")
         lose_a_region(cluster)
         wait_until("the console's verdict is up to date", lambda: browser.text("#missing-age").startswith("As of"))
-        browser.picture(folder / "console.png", height=CONSOLE_HEIGHT)
+        browser.picture(folder / "console.png", height=browser.run(BOTTOM, "missing"))
         texts["console.png"] = browser.text("body")
         cluster.command("report", "--title", "Orders: the loss of us-east-1", "--out", f"{scratch}/report.html")
         browser.show(REPORT_WIDTH)
         browser.open(f"{scratch}/report.html")
-        browser.picture(folder / "report.png", height=REPORT_HEIGHT)
+        browser.picture(folder / "report.png", height=browser.run(BOTTOM, "writes"))
         texts["report.png"] = browser.text("body")
     return texts
 

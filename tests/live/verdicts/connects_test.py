@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, Client, Cluster, item, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, ApiError, Client, Cluster, item, main, wait_until
 from lib.drill import PASS, UNKNOWN
 
 BROKEN = 4
@@ -77,6 +77,10 @@ class Live(unittest.TestCase):
         notes.one(self.do("report", "--json", "--failover=10m", status=UNKNOWN), "perhaps_connecting", table="prices")
         self.do("report", "--failover=10m", "--table=orders")
         notes.one(self.do("report", "--json", "--unretried=0", status=UNKNOWN), "not_connected", regions=[USA])
+        notes.one(self.do("report", "--json"), "not_connected", untried=True)
+        self.do("api", "fail", EUROPE)
+        self.assertRaises(ApiError, self.europe.put, "orders", pk="c")
+        notes.one(self.do("report", "--json"), "not_connected", untried=False)
 
     def test_a_refusal_that_an_open_connection_outlives_tests_nothing(self):
         self.usa.put("orders", pk="a")

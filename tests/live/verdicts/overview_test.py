@@ -11,6 +11,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from lib import notes
 from lib.browser import MISSING, Browser
 from lib.cluster import DEADLINE, EUROPE, REGIONS, ROOT, TIDEMARK, USA, ApiError, Cluster, Unknown, main
 
@@ -22,6 +23,18 @@ SCENARIO = {"name": "loss", "cluster": {"regions": REGIONS, "durability": "os"},
                        {"name": "loss", "for": "2s", "faults": [{"at": "0s", "do": "disk.wipe", "region": USA}]},
                        {"name": "after", "do": "heal-all", "for": "10m"}],
             "expect": {"failover": "<1ms"}}
+SHOTS = os.environ.get("TIDEMARK_SHOTS")
+STRAY = """
+import os
+from lib.cluster import EUROPE, Client
+Client(EUROPE, int(os.environ["AWS_ENDPOINT_URL_DYNAMODB"].rpartition(":")[2])).put("orders", id="a", card="secret")
+"""
+# The count and height of each bar, and the count and place of each value of the y axis.
+SCALE = """
+const all = (selector) => [...document.querySelectorAll(`#writes ${selector}`)];
+return [all("rect:has(title)").map((bar) => [Number(bar.textContent.split(" ")[1]), bar.getBBox().height]),
+  all(".level").map((level) => [Number(level.textContent), level.firstChild.getBBox().y])];
+"""
 
 
 @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
@@ -91,6 +104,59 @@ class Overview(unittest.TestCase):
         self.assertEqual([sum(map(int, re.findall(rf"{region}: (\d+) {side}", bars)))
                           for region in (USA, EUROPE) for side in ("good", "failed")], [1, 1, 30, 0])
         self.assertEqual((len(self.texts("#writes .plot .lost")), len(self.texts("#writes .began"))), (1, 2))
+        self.assertEqual(self.texts("#writes .damage title"), ["1 lost"])
+
+    def test_a_hasty_failback_is_dated_marked_and_can_be_shared(self):
+        with Cluster([USA, EUROPE]) as cluster:
+            def put(region, keys):
+                for key in keys:
+                    cluster.client(region, through_door=True).put("orders", pk=key, card=f"secret of {region}")
+
+            cluster.make_global("orders")
+            cluster.command("home", "orders", USA)
+            cluster.command("link", "delay", "--both", USA, EUROPE, "10m")
+            put(USA, "abc")
+            put(EUROPE, "a")
+            cluster.command("region", "kill", USA)
+            put(EUROPE, "bcdef")
+            cluster.command("region", "restart", USA)
+            put(USA, "def")
+            cluster.command("heal")
+            cluster.command("wait", "converged")
+            put(USA, "abc")  # these have seen the winners, and overwrite nothing
+            report = cluster.command("report", "--json", "--out", str(self.folder / "page.html"))
+            cluster.command("report", "--no-values", "--out", str(self.folder / "shared.html"))
+        notes.one(report, "overwritten_when", before=1, during=2, after=3, unknown=0, failback=3)
+        self.browser.show(1280, 800)
+        self.browser.open(str(self.folder / "page.html"))
+        if SHOTS:
+            self.browser.picture(os.path.join(SHOTS, "failback.png"), height=1500)
+        self.assertIn(notes.one(report, "overwritten_when")["text"], self.browser.text("#notes-headline"))
+        self.assertEqual(sum(int(mark.removesuffix(" overwritten")) for mark in self.texts("#writes .damage title")), 6)
+        self.assertEqual(len(self.texts(".missing td .nowrap")), 6)
+        bars, levels = self.browser.run(SCALE)
+        for count, y in levels:
+            self.assertAlmostEqual(dict(levels)[0] - y, count * bars[0][1] / bars[0][0], delta=2)
+        self.assertGreaterEqual(max(dict(levels)), max(dict(bars)))
+        for part in (".missing", "#homes ~ .wide"):
+            self.assertIn("secret", "".join(self.texts(part)))
+        self.assertNotIn("secret", (self.folder / "shared.html").read_text())
+        self.browser.open(str(self.folder / "shared.html"))
+        self.assertEqual([row[0] for row in self.texts(".missing tbody th")], list("abcdef"))
+
+    def test_runs_leave_values_out_of_their_pages(self):
+        (self.folder / "stray.py").write_text(STRAY)
+        (self.folder / "stray.yaml").write_text(json.dumps({
+            "name": "stray", "workload": {"exec": [sys.executable, "-B", "stray.py"]}, "expect": {"strays": 0},
+            "cluster": {"regions": [USA, EUROPE], "tables": [f"{ROOT}/chaos/clients/examples/orders.yaml"]},
+            "homes": {"orders": {"rules": [USA]}}, "phases": [{"name": "all", "for": "10m"}]}))
+        self.tidemark(1, "chaos", "run", "stray.yaml", "--no-values", "--out", "run")
+        self.tidemark(0, "chaos", "run", "stray.yaml", "--no-values", "--out", "shard", "--shard", "1/1")
+        self.tidemark(1, "chaos", "recheck", "run", "--no-values", "--out", "again")
+        self.tidemark(1, "chaos", "recheck", "run", "--out", "whole")
+        self.assertEqual({page.relative_to(self.folder).parts[0]: "secret" in page.read_text()
+                          for page in self.folder.rglob("report.html")},
+                         {"run": False, "shard": False, "again": False, "whole": True})
 
     def test_a_drill_keeps_its_title_in_a_recheck(self):
         (self.folder / "homes.yaml").write_text(json.dumps({"regions": REGIONS, "homes": {"orders": {"rules": [USA]}}}))
@@ -109,13 +175,15 @@ class Overview(unittest.TestCase):
         for number in "12":
             for row in json.loads((self.folder / "out" / number / "figures.json").read_text())["by_table"]:
                 self.assertIn(row["cells"][2].partition(",")[0], rows[row["table"]][2])
+        self.assertEqual(self.texts("#headline > :last-child > *"), ["Overwritten in a run", "0"])
+        self.assertIn(notes.one(notes.of_run(self.folder / "out/1"), "assumed")["text"], self.browser.text("#assumed"))
         self.assertNotIn("99 %", self.browser.text("body"))
         self.assertEqual(self.browser.run("return [...document.links].map(a => a.getAttribute('href'))"),
                          ["./1/report.html", "./2/report.html"])
 
         self.assertIn("merge", self.tidemark(2, *run, "shards", "--shard", "1/1", *self.options))
         self.tidemark(0, *run, "shards", "--shard", "1/1")
-        self.tidemark(4, "merge", "shards", *self.options)
+        self.assertIn("Assumed: ", self.tidemark(4, "merge", "shards", *self.options))
         self.assertEqual(len(self.first_screen("shards/report.html", "Failed")), 2)
 
         shard = self.folder / "shards/share-1-of-1.ndjson"

@@ -55,6 +55,53 @@ class Reports(unittest.TestCase):
         self.europe.put("orders", pk="next")
 
 
+class Faults(Reports):
+    def test_only_a_program_that_waits_out_a_full_stop_did_not_fail_over(self):
+        def fail(key):
+            self.fail_once(self.usa.put, "orders", pk=key)
+
+        self.start()
+        for codes, meanwhile in ((["did_not_fail_over"], lambda: None),
+                                 (["waited_for_return"], lambda: self.europe.put("orders", pk="b")),
+                                 ([], lambda: self.add(self.usa, "b"))):
+            self.do("reset")
+            self.cluster.make_global("orders")
+            self.usa.put("orders", pk="a")
+            self.do("api", "fail", USA, "--operations", "PutItem")
+            fail("a")
+            meanwhile()
+            time.sleep(0.5)  # longer than any write takes
+            fail("a")
+            self.do("api", "heal", USA)
+            self.usa.put("orders", pk="a")
+            found = set(notes.codes(self.report())) & {"did_not_fail_over", "waited_for_return"}
+            self.assertEqual(list(found), codes)
+
+    def test_a_slow_response_is_no_wait_for_a_return(self):
+        self.start()
+        self.do("fault", "api.delay", f"region={USA}", "delay=1100ms")
+        self.usa.put("orders", pk="a")
+        self.do("fault", "end")
+        notes.none(self.report(), "did_not_fail_over", "waited_for_return")
+
+    def test_each_kind_of_block_has_its_own_words(self):
+        self.start()
+        self.usa.put("orders", pk="a")
+        for how in ("cut", "blackhole", "stall"):
+            self.do("fault", "client.block", f"region={USA}", f"how={how}")
+            self.fail_once(self.cluster.client(USA, through_door=True, timeout=0.3).put, "orders", pk="a")
+            self.do("fault", "end")
+        self.assertEqual(len({note["what"] for note in notes.every(self.report(), "fault")}), 3)
+
+    def test_a_token_is_not_advised_for_a_retry_in_another_region(self):
+        self.start()
+        self.do("request", "lost-answer")
+        self.fail_once(self.usa.put, "orders", pk="a", at=1)
+        self.europe.put("orders", pk="a", at=2)
+        note = notes.one(self.report(), "perhaps_repeated", elsewhere=True, in_region=False)
+        self.assertNotRegex(note["advice"], "condition|Token")
+
+
 class Outputs(Reports):
     def test_the_terminal_the_page_and_json_have_the_same_lines(self):
         self.start()
@@ -93,6 +140,11 @@ class Outputs(Reports):
         self.fail_once(self.usa.put, "orders", pk="next")
         self.europe.put("orders", pk="next")
         notes.one(self.report(), "full_list")
+
+    def test_the_word_lost_leads_to_its_command(self):
+        done = subprocess.run([TIDEMARK, "lost"], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, 2)
+        self.assertIn("`tidemark rpo`", done.stderr)
 
     def test_colours_are_for_a_terminal_that_wants_them(self):
         def on_terminal(**variables):

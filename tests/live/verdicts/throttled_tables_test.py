@@ -189,6 +189,7 @@ class Reports(KeyTest):
         report = self.report()
         self.assertEqual(report["bounds"]["repeated_writes"], {"at_least": 0, "at_most": 1})
         self.assertEqual(notes.doubts(report, "repeated_writes"), ["perhaps_repeated"])
+        notes.one(report, "perhaps_repeated", elsewhere=False, in_region=True)
 
 
 if __name__ == "__main__":

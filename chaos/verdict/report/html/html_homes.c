@@ -4,6 +4,7 @@
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/facts.h"
 #include "chaos/verdict/report/html/page.h"
+#include "chaos/verdict/report/summary.h"
 
 static struct phrase time_of(struct takeover_time time)
 {
@@ -35,9 +36,12 @@ static void put_strays(struct page *page, const struct evidence_homes *homes)
     uint32_t shown = page_shown(page, homes->stray_count);
     page_table(page, "Strays: writes in another Region while the home served", "#Time", "Write",
                NULL);
-    for (uint32_t i = 0; i < shown; i++)
-        page_put(page, "<tr><td class=\"n\">%s</td><td>%s</td></tr>\n",
-                 page_moment(page, homes->strays[i].at_ns).text, homes->strays[i].text);
+    for (uint32_t i = 0; i < shown; i++) {
+        const struct bytes line = summary_stray_view(page->outcome->evidence, i);
+        page_put(page, "<tr><td class=\"n\">%s</td><td>%.*s</td></tr>\n",
+                 page_moment(page, homes->strays[i].at_ns).text, (int)line.len,
+                 (const char *)line.at);
+    }
     page_table_end(page);
     page_cut(page, "strays", shown, measure_home_writes(page->outcome, HOME_STRAY));
 }

@@ -6,12 +6,14 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/verdict/report/html/page.h"
 #include "chaos/verdict/report/lost.h"
+#include "chaos/verdict/report/overwrites.h"
 #include "chaos/verdict/report/report.h"
+#include "chaos/verdict/report/summary.h"
 #include "conflict/base/array.h"
 
 enum { SHOWN_MAX = 100, IMAGE_SHOWN_MAX = 400 /* bytes */ };
 
-static void put_why(struct page *page, struct missing_write loss)
+static void put_why(struct page *page, struct missing_write loss, struct overwrite overwrite)
 {
     struct buf line cleanup(buf_deinit) = {0};
     loss.image = NULL;
@@ -20,7 +22,11 @@ static void put_why(struct page *page, struct missing_write loss)
     json_t *write cleanup(json_decrefp) = json_loads(buf_text(&line), 0, NULL);
     json_t *why cleanup(json_decrefp) = lost_why(write);
     page_put(page, loss.doubtful ? "<td><b>not certain:</b> " : "<td>");
-    page_put(page, "%s</td>", json_get_text(why, "text"));
+    page_put(page, "%s", json_get_text(why, "text"));
+    if (overwrite.at_ns != 0)
+        page_put(page, " <span class=\"muted nowrap\">(%s)</span>",
+                 summary_moment(page->outcome, overwrite.at_ns).text);
+    page_put(page, "</td>");
 }
 
 static const char *now_of(const struct missing_write *loss, bool unsettled)
@@ -47,7 +53,7 @@ static void put_work(struct page *page, const struct history_op *op)
         page_put(page, "<br><span class=\"muted\">trace</span> <code>%s</code>", work.trace.text);
 }
 
-static void put_row(struct page *page, const struct missing_write *loss)
+static void put_row(struct page *page, const struct missing_write *loss, struct overwrite overwrite)
 {
     const struct history_op *op = &page->outcome->history.ops[loss->op];
     struct buf text cleanup(buf_deinit) = {0};
@@ -58,7 +64,7 @@ static void put_row(struct page *page, const struct missing_write *loss)
     page_put(page, "</th>");
     page_number(page, page_moment(page, op->return_ns).text);
     page_put(page, "<td class=\"nowrap\">%s</td>", page_region(page, history_writer(op)));
-    put_why(page, *loss);
+    put_why(page, *loss, overwrite);
     page_put(page, "<td>%s%s", now_of(loss, page->outcome->evidence->unsettled),
              loss->table_deleted ? "; then its table was deleted" : "");
     if (loss->image != NULL && !page->outcome->evidence->no_values) {
@@ -85,9 +91,10 @@ void page_missing(struct page *page)
         for (uint32_t i = 0; i < missing->count; i++)
             if (lost_is_in(&missing->at[i], order[group]))
                 list[count++] = i;
+    struct overwrite *overwrites cleanup(array_free) = overwrites_new(page->outcome);
     uint32_t shown = lost_share(page->outcome, list, count, most);
     for (uint32_t i = 0; i < shown; i++)
-        put_row(page, &missing->at[list[i]]);
+        put_row(page, &missing->at[list[i]], overwrites[list[i]]);
     page_table_end(page);
     page_put(page, "</div>");
     page_cut(page, "missing writes", shown, missing->count);

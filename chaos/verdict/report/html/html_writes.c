@@ -9,8 +9,9 @@
 #include "chaos/verdict/history/items.h"
 #include "chaos/verdict/report/html/page.h"
 #include "chaos/verdict/report/lost.h"
+#include "chaos/verdict/report/overwrites.h"
 #include "chaos/verdict/report/summary.h"
-#include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
 enum { STEPS_MIN = 20, STEPS_MAX = 120, WRITES_PER_STEP = 4, TICKS_MAX = 7 };
@@ -20,12 +21,18 @@ enum { ROW = 14, TOP = LABEL_ROWS * ROW + 4, AXIS = TOP + 96, BOTTOM = AXIS + 36
 
 enum side { SIDE_GOOD, SIDE_FAILED, SIDE_COUNT };
 
+enum damage { DAMAGE_LOST, DAMAGE_STRANDED, DAMAGE_OVERWRITTEN, DAMAGE_COUNT };
+static const struct {
+    const char *name, *symbol;
+} damages[DAMAGE_COUNT] = {{"lost", "✕"}, {"stranded", "○"}, {"overwritten", "▼"}};
+
 struct chart {
     struct page *page;
     uint64_t from_ns, span_ns, step_ns, first_write_ns;
     uint64_t regions; /* bits: those that got a write */
     uint32_t counts[SIDE_COUNT][STEPS_MAX + 1][SCENARIO_REGIONS_MAX];
     uint64_t peaks[SIDE_COUNT], totals[SIDE_COUNT];
+    uint32_t missing[DAMAGE_COUNT][STEPS_MAX + 1], missing_totals[DAMAGE_COUNT];
 };
 
 static bool is_write(const struct history_op *op)
@@ -99,12 +106,27 @@ static void count_writes(struct chart *chart, const struct history *history)
     }
 }
 
+/* Draws a value of the y axis, in the margin to the left, and its grid line. */
+static void put_level(const struct chart *chart, uint64_t count, double y)
+{
+    page_put(
+        chart->page,
+        "<g class=\"level\"><line class=\"grid\" x1=\"-3\" x2=\"100%%\" y1=\"%.1f\" y2=\"%.1f\"/>"
+        "<text class=\"quiet\" x=\"-6\" y=\"%.1f\" dy=\"4\">%s</text></g>\n",
+        y, y, y, text_count(count).text);
+}
+
 static void put_bars(const struct chart *chart, enum side side)
 {
     bool good = side == SIDE_GOOD;
     double width = 100 * (double)chart->step_ns / (double)chart->span_ns;
     double unit =
         (good ? AXIS - TOP - ROW : BOTTOM - AXIS - ROW) / fmax((double)chart->peaks[side], 1);
+    uint64_t peak = chart->peaks[side], half = peak / 2;
+    if (peak > 0)
+        put_level(chart, peak, AXIS + (good ? -1 : 1) * (1 + (double)peak * unit));
+    if (good && half > 0)
+        put_level(chart, half, AXIS - 1 - (double)half * unit);
     for (uint32_t step = 0; step <= STEPS_MAX; step++) {
         double stacked = 1;
         for (uint8_t region = 0; region < SCENARIO_REGIONS_MAX; region++) {
@@ -115,18 +137,15 @@ static void put_bars(const struct chart *chart, enum side side)
             page_put(chart->page,
                      "<rect class=\"r%u\" x=\"%.2f%%\" width=\"%.2f%%\" y=\"%.1f\" height=\"%.1f\">"
                      "<title>%s: %u %s</title></rect>\n",
-                     region, step * width, width * 0.9,
+                     region, step * width, fmin(width * 0.9, 100 - step * width),
                      good ? AXIS - stacked - height : AXIS + stacked, height,
                      page_region(chart->page, region), count, good ? "good" : "failed");
             stacked += height;
         }
     }
-    page_put(chart->page, "<text class=\"halo\" x=\"4\" y=\"%d\">%s %s",
+    page_put(chart->page, "<text class=\"halo\" x=\"4\" y=\"%d\">%s %s</text>\n",
              good ? TOP + 9 : BOTTOM - 3, text_count(chart->totals[side]).text,
              good ? "good" : "failed or unanswered");
-    if (chart->totals[side] > 0)
-        page_put(chart->page, ", up to %s in a bar", text_count(chart->peaks[side]).text);
-    page_put(chart->page, "</text>\n");
 }
 
 /* Shades the time from each lost write to its loss, in thousandths of the width. Returns whether
@@ -157,6 +176,48 @@ static bool put_lost(const struct chart *chart)
                 from / 10.0, (to - from) / 10.0, TOP - ROW, AXIS - TOP + ROW);
     }
     return memchr(lost, true, sizeof(lost)) != NULL;
+}
+
+static void add_missing(struct chart *chart, enum damage damage, uint64_t at_ns)
+{
+    chart->missing[damage][offset_ns(chart, at_ns) / chart->step_ns]++;
+    chart->missing_totals[damage]++;
+}
+
+/* Counts a write when it was overwritten if that is known, and else when it was acknowledged. */
+static void count_missing(struct chart *chart)
+{
+    const struct outcome *outcome = chart->page->outcome;
+    const struct history_op *ops = outcome->history.ops;
+    struct overwrite *overwrites cleanup(array_free) = overwrites_new(outcome);
+    for (uint32_t i = 0; i < outcome->missing.count; i++) {
+        const struct missing_write *loss = &outcome->missing.at[i];
+        uint64_t at_ns = overwrites[i].at_ns != 0 ? overwrites[i].at_ns : ops[loss->op].return_ns;
+        if (lost_is_in(loss, LOST_OVERWRITTEN))
+            add_missing(chart, DAMAGE_OVERWRITTEN, at_ns);
+        else if (lost_is_in(loss, LOST_DOWN) && outcome->evidence->unsettled)
+            add_missing(chart, DAMAGE_STRANDED, at_ns);
+        else if (lost_is_in(loss, LOST_RPO))
+            add_missing(chart, DAMAGE_LOST, at_ns);
+    }
+    for (uint32_t i = 0; i < outcome->losses.count; i++)
+        if (outcome->losses.at[i].class == RPO_UNREPLICATED)
+            add_missing(chart, DAMAGE_LOST, ops[outcome->losses.at[i].op].return_ns);
+    for (uint32_t i = 0; i < outcome->forks.count; i++)
+        add_missing(chart, DAMAGE_OVERWRITTEN, ops[outcome->forks.at[i].rival].return_ns);
+}
+
+/* Marks each bar that has missing writes. Each kind has its own row. */
+static void put_missing(const struct chart *chart, enum damage damage)
+{
+    for (uint32_t step = 0; step <= STEPS_MAX; step++)
+        if (chart->missing[damage][step] > 0)
+            page_put(
+                chart->page,
+                "<text class=\"halo damage\" x=\"%.2f%%\" y=\"%d\">%s<title>%u %s</title></text>\n",
+                percent(chart, chart->from_ns + step * chart->step_ns + chart->step_ns / 2),
+                AXIS - 6 - (int)damage * ROW, damages[damage].symbol, chart->missing[damage][step],
+                damages[damage].name);
 }
 
 static void put_mark(const struct chart *chart, const char *class, double x, uint32_t top)
@@ -232,15 +293,23 @@ void page_writes(struct page *page)
         page, "plot", BOTTOM + 18, "Writes over time",
         "Each Region's good writes above the axis, and its failed ones below, with the faults.");
     put_axis(&chart);
+    put_level(&chart, 0, AXIS);
     put_bars(&chart, SIDE_GOOD);
     put_bars(&chart, SIDE_FAILED);
     bool lost = put_lost(&chart);
     put_faults(&chart);
+    count_missing(&chart);
+    for (enum damage damage = 0; damage < DAMAGE_COUNT; damage++)
+        put_missing(&chart, damage);
     page_put(page, "</svg><figcaption><b>Write requests per %s</b> ",
              facts_text(METRIC_FAILOVER, (double)chart.step_ns).text);
     for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
         if (chart.regions >> i & 1)
             page_legend(page, text_phrase("r%u", i).text, page_region(page, i));
+    for (enum damage damage = 0; damage < DAMAGE_COUNT; damage++)
+        if (chart.missing_totals[damage] > 0)
+            page_put(page, "<span class=\"key\"><span class=\"bad\">%s</span> %s writes</span> ",
+                     damages[damage].symbol, damages[damage].name);
     if (lost)
         page_legend(page, "lost", "span of the lost writes");
     json_each(note, page->outcome->notes)

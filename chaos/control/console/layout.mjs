@@ -26,7 +26,8 @@ export function places(count, width, height) {
     return high - low < 0.01 ? 0 : (2 * (point[axis] - low)) / (high - low) - 1;
   };
   const wide = count > COMPACT_MAX;
-  const rx = Math.min(width / 2 - (wide ? CAPTION.width + NODE + GAP : CAPTION.width / 2), Math.max(height * 0.6, RADIUS_MIN));
+  const rx = Math.min(width / 2 - (wide ? CAPTION.width + NODE + GAP : CAPTION.width / 2),
+    Math.max(height * 0.6, RADIUS_MIN));
   const ry = height / 2 - NODE - GAP - CAPTION.height;
   return ring.map((point) => {
     const [x, y] = [width / 2 + rx * stretched(point, "x"), height / 2 + ry * stretched(point, "y")];

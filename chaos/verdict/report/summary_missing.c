@@ -322,12 +322,12 @@ void summary_missing(struct summary *summary)
     struct outcome *outcome = summary->outcome;
     add_headline(summary);
     add_stranded(summary);
-    summary_overwrites(summary);
     add_tables(summary);
     add_writes(summary);
     add_findings(summary, MISSING_RESURRECTED, NOTE_RESURRECTED);
     add_findings(summary, MISSING_TORN, NOTE_TORN);
     add_findings(summary, MISSING_GRANTED_TWICE, NOTE_GRANTED_TWICE);
+    summary_overwrites(summary);
     add_untested(summary);
     add_scope(summary);
     summary_explain_range(summary, METRIC_RPO_COUNT);

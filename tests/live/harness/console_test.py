@@ -381,12 +381,12 @@ class Console(ClusterTest):
         self.see("#last-run", "loss")
         order = self.tab_to(f"Cut {JAPAN} to {EUROPE}")
         self.assertRegex(order.pop(order.index("Faults") + 1), "^loss, report of ")
-        del order[order.index("What the report says") + 1:order.index("Faults")]  # keys that other tests have lost
+        del order[order.index("Refresh") + 1:order.index("Faults")]  # keys that other tests have lost
         wanted = ["Skip to the regions", "Look up an item", "Heal everything", "Time shown"]
         controls = ("Kill", "Pause", "Isolate", "Wipe", "Fail the API of", "Throttle the API of",
                     "Percent of requests to", "Delay the API of", "Milliseconds of delay in", "Heal the API of")
         wanted += [f"{control} {region}" for region in REGIONS for control in controls]
-        wanted += ["Refresh", "What the report says", "Faults", "Report: missing writes and failover times",
+        wanted += ["Refresh", "Faults", "Report: missing writes and failover times",
                    "What happened"]
         for a in REGIONS:
             for b in REGIONS:

@@ -80,9 +80,9 @@ class Programs(Gate):
 
     def test_a_suite_whose_calls_all_fail_has_no_verdict(self):
         self.accepted.write_text("- a\n")
-        self.search(3, shell("""update nonsense
-            echo "<testsuite><testcase name='a'><failure/></testcase><testcase name='b'/></testsuite>" >r"""),
-            "--results", "r", *WRITE)
+        program = shell("""update nonsense
+            echo "<testsuite><testcase name='a'><failure/></testcase><testcase name='b'/></testsuite>" >r""")
+        self.search(3, program, "--results", "r", *WRITE)
         self.assertIn("No call on an item succeeded", self.text)
 
     def test_progress_counts_findings_as_the_result_does_and_can_be_hidden(self):

@@ -31,7 +31,7 @@ TARGETS_MS = {"requests": 60, "region-outage": 69, "region-loss": 82}
 PYTEST_TARGET_SECONDS, ALONE_ROUNDS = 7.4, 21
 SUITE = [sys.executable, "-m", "pytest", "-q"]
 FILES, TESTS_PER_FILE, NARROWING_TARGET = 20, (5, 20), 12
-GO_SUITE, GO_TARGETS = ["go", "test", "-count=1", "./..."], {"0ms": 24, "50ms": 10}  # by each test's pause
+GO_SUITE, GO_TARGETS = ["go", "test", "-count=1", "./..."], {"0ms": 16, "50ms": 13}  # by each test's pause
 
 
 def seconds_of(command: list[str], directory: str = WORK, **variables: str) -> float:
@@ -130,10 +130,15 @@ def narrowing(beside: str | None) -> list[Verdict]:
 
 
 def seconds_to_search_go(program: str, directory: str, pause: str) -> float:
+    """Also prints how many tests have run, which does not depend on the machine's load."""
+    log = Path(directory, "ran")
+    log.write_text("")
     began = time.perf_counter()
     done = subprocess.run([program, "explore", "--tables", TABLES, "--runs", "5", "--json", "--", *GO_SUITE],
-                          cwd=directory, env={**os.environ, "PAUSE": pause}, capture_output=True, check=False)
+                          cwd=directory, env={**os.environ, "PAUSE": pause, "RAN": "ran"}, capture_output=True,
+                          check=False)
     assert len(json.loads(done.stdout)["findings"]) == len(BUGS), done.stderr
+    print(f"{program} ran {len(log.read_text().split())} tests", flush=True)
     return time.perf_counter() - began
 
 

@@ -79,6 +79,7 @@ void inject_degrade(struct inject *inject, const struct region_process *region)
                                       .context = inject,
                                       .how = hows[spec->how],
                                       .applied = spec->applied,
+                                      .alternate = spec->alternate,
                                       .html = spec->form == SCENARIO_FORM_HTML};
         snprintf(rule->id, sizeof(rule->id), "%s", spec->id);
         rng_init(&rule->rng,
@@ -102,7 +103,7 @@ static void degrade_evidence(struct fault *fault)
     const struct scenario_fault *spec = fault->active.spec;
     uint64_t hits = count_hits(fault);
     fault_note(fault, "%" PRIu64 " request%s %s%s", hits, plural(hits),
-               spec->applied ? "carried out and " : "", words[effect_of(spec)]);
+               spec->applied && !spec->alternate ? "carried out and " : "", words[effect_of(spec)]);
     active_fault_observe(&fault->active, SIGN_HIT, hits > 0);
 }
 

@@ -95,6 +95,8 @@ static void check_error(struct reader *reader, const struct node *node,
 void scenario_check_api(struct reader *reader, const struct node *node,
                         const struct scenario_fault *fault)
 {
+    if (fault->alternate && !fault->applied)
+        reader_fail(reader, node_find(node, "alternate"), "this needs `applied: true`");
     const struct node *error = node_find(node, "error");
     const struct node *operations = node_find(node, "operations");
     if (error != NULL && fault->error != NULL)

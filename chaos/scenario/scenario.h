@@ -279,7 +279,7 @@ struct scenario_fault {
     struct scenario_texts operations; /* none: all */
     uint8_t kind;                     /* enum request_fault */
     uint8_t form;                     /* enum scenario_form */
-    bool every, keep, applied;
+    bool every, keep, applied, alternate;
     uint64_t nth, unreplicated;
 };
 
@@ -302,6 +302,7 @@ struct scenario_until {
     bool served;           /* a user of the service gets a good answer in the phase */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
     uint64_t writes;       /* so many are acknowledged in the phase */
+    uint8_t regions;       /* bits: only their writes count; 0: all do */
     uint64_t timeout_ns;
 };
 
@@ -385,6 +386,8 @@ struct scenario {
     const char *homes; /* the rule sets by table (homes_file.h), as JSON; NULL: none */
     struct scenario_phase *phases;
     uint32_t phase_count;
+    const char *const *user_check; /* a command like workload.exec; NULL: none */
+    uint64_t check_timeout_ns;
     struct scenario_expects expect, stop_if;
     struct scenario_budgets budgets;
 };

@@ -88,7 +88,9 @@
     PARAM(APPLIED, "applied", BOOL, applied, 0, 0, NULL, "false",                                  \
           "Carry the request out, and then fail the whole call with a 5xx error")                  \
     PARAM(FORM, "form", CHOICE, form, 0, 0, scenario_forms, "json",                                \
-          "json: DynamoDB's error; html: a 503 with a web page, as from a load balancer")
+          "json: DynamoDB's error; html: a 503 with a web page, as from a load balancer")          \
+    PARAM(ALTERNATE, "alternate", BOOL, alternate, 0, 0, NULL, "false",                            \
+          "With `applied`: carry out only the first write that is hit, the third, and so on")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -293,7 +295,7 @@ struct scenario_phrase {
          HEAL_ALL, SIGN_HIT | SIGN_CONFIRMED, "Hands leadership to another Region (strong mode)")  \
     VERB(API_ERROR, "api.error", HOLDS, CLIENTS, PARAM_BIT(REGION),                                \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR) | PARAM_BIT(APPLIED) |      \
-             PARAM_BIT(FORM),                                                                      \
+             PARAM_BIT(FORM) | PARAM_BIT(ALTERNATE),                                               \
          HEAL_ALL, SIGN_HIT,                                                                       \
          "Answers requests with an error; only with `applied` are they carried out",               \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \

@@ -40,6 +40,7 @@ void door_degrade(struct door *door, const struct region_process *region,
         const struct degrade_rule *before = find_rule(door, region, rules[i].id);
         rules[i].since = before != NULL ? before->since : server_stats(door->server).accepted;
         rules[i].rng = before != NULL ? before->rng : rules[i].rng;
+        rules[i].skips_write = before != NULL && before->skips_write;
     }
     free(door->degrade[region->index].at);
     door->degrade[region->index] = (struct degrade_rules){rules, count};
@@ -69,6 +70,11 @@ static bool names_table(enum op_kind called, struct bytes body, const char *tabl
     return body_names_table(&targets, table);
 }
 
+static enum op_kind operation_of(const struct door_call *call)
+{
+    return op_find_target(http_request_header(exchange_request(call->exchange), "x-amz-target"));
+}
+
 /* Whether the rule may hit the call. Faults of DynamoDB's API skip CloudWatch and DAX's cache. */
 static bool matches(const struct degrade_rule *rule, const struct door_call *call)
 {
@@ -76,7 +82,7 @@ static bool matches(const struct degrade_rule *rule, const struct door_call *cal
         return faults_how_covers(rule->how, rule->since, exchange_connection(call->exchange));
     const struct http_request *request = exchange_request(call->exchange);
     const struct api_fault *fault = &rule->fault;
-    enum op_kind called = op_find_target(http_request_header(request, "x-amz-target"));
+    enum op_kind called = operation_of(call);
     if (call->record.hit || door_is_for_cloudwatch(request) ||
         !(op_set_is_empty(&fault->operations) || op_set_has(&fault->operations, called)))
         return false;
@@ -84,14 +90,15 @@ static bool matches(const struct degrade_rule *rule, const struct door_call *cal
            (called != OP_KIND_COUNT && names_table(called, request->body, fault->table));
 }
 
-static void add_hit(struct degraded_call *drawn, struct degrade_rule *rule)
+static void add_hit(struct degraded_call *drawn, struct degrade_rule *rule, enum op_kind called)
 {
     const struct api_fault *fault = &rule->fault;
     if (rule->effect != DEGRADE_DELAY) {
         memcpy(drawn->effect_id, rule->id, sizeof(rule->id));
         drawn->effect = rule->effect;
         drawn->error = fault->error;
-        drawn->applied = rule->applied;
+        drawn->applied = rule->applied && !rule->skips_write;
+        rule->skips_write ^= rule->alternate && called != OP_KIND_COUNT && op_writes(called);
         drawn->html = rule->html;
         return;
     }
@@ -120,7 +127,7 @@ void door_degrade_draw(struct door_call *call)
     for (struct degrade_rule *rule = rules->at; rule < rules->at + rules->count; rule++)
         if ((rule->effect == DEGRADE_DELAY || drawn.effect == DEGRADE_NONE) &&
             matches(rule, call) && rng_unit(&rule->rng) < rule->fault.percent / 100) {
-            add_hit(&drawn, rule);
+            add_hit(&drawn, rule, operation_of(call));
             rule->on_hit(rule->context, rule->id, call->region);
         }
     if (drawn.effect != DEGRADE_NONE || drawn.delay_ms > 0)

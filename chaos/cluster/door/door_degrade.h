@@ -25,6 +25,7 @@ struct degrade_rule {
     struct api_fault fault; /* the requests that it hits, and its delay or error */
     enum faults_how how;
     bool applied, html; /* ERROR: the request is carried out first; the error is a web page */
+    bool alternate, skips_write; /* every other write is not `applied`; the next is such a one */
     struct rng rng;
     void (*on_hit)(void *context, const char *id, const struct region_process *region);
     void *context;

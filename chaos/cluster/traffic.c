@@ -38,7 +38,7 @@ struct counters {
     struct bin bins[BINS_KEPT];
     struct second seconds[SECONDS_KEPT];
     struct heard_table *tables; /* uthash */
-    uint64_t hearings;
+    uint64_t hearings, acknowledged_writes;
 };
 
 struct traffic {
@@ -131,8 +131,9 @@ void traffic_count(struct traffic *traffic, const struct traffic_request *reques
         counts->unknown += request->unknown;
     }
     second_of(region, number)->requests[request->class == RTO_WRITE][request->good]++;
-    traffic->acknowledged_writes +=
-        request->class == RTO_WRITE && request->good && request->succeeded;
+    bool acknowledged = request->class == RTO_WRITE && request->good && request->succeeded;
+    traffic->acknowledged_writes += acknowledged;
+    region->acknowledged_writes += acknowledged;
     numbers_lower(&traffic->first_ns, request->end_ns);
 }
 
@@ -146,6 +147,12 @@ uint64_t traffic_first_ns(const struct traffic *traffic)
 uint64_t traffic_acknowledged_writes(const struct traffic *traffic)
 {
     return (uint64_t)traffic->acknowledged_writes;
+}
+
+uint64_t traffic_acknowledged_in(const struct traffic *traffic, uint32_t region)
+{
+    check(region < traffic->region_count);
+    return traffic->regions[region].acknowledged_writes;
 }
 
 void traffic_add_last_second(const struct traffic *traffic, uint32_t region, enum rto_class class,

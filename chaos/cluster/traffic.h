@@ -47,6 +47,8 @@ void traffic_count(struct traffic *traffic, const struct traffic_request *reques
 /* When the first request ended; UINT64_MAX: none has. */
 uint64_t traffic_first_ns(const struct traffic *traffic);
 uint64_t traffic_acknowledged_writes(const struct traffic *traffic);
+/* Those of one Region, since traffic_clear. */
+uint64_t traffic_acknowledged_in(const struct traffic *traffic, uint32_t region);
 /* Adds the last ten whole bins to `sum`. */
 void traffic_add_last_second(const struct traffic *traffic, uint32_t region, enum rto_class class,
                              uint64_t now_ns, struct traffic_counts *sum);

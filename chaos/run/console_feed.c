@@ -53,7 +53,7 @@ void console_feed_tick(struct run *run)
     while (evidence->began_ns != 0 && feed->events < evidence->event_count)
         tell_event(run, &evidence->events[feed->events++]);
     for (; feed->losses < evidence->disk_loss_count; feed->losses++)
-        if (run->journal != NULL && run->stage < STAGE_END)
+        if (run->journal != NULL && run->stage < STAGE_CHECK)
             live_report_tell_loss(feed->report, &evidence->disk_losses[feed->losses]);
 }
 

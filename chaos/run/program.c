@@ -2,7 +2,7 @@
 /* A workload that is a program of the user's (exec): what it prints is beside the reports, and when
  * it ends by itself, that is told at once. One that ends well has done its work: the phases go on
  * without it. One that gives up ends the run, as it drives nothing and so shows nothing; unless the
- * scenario says which exit code is right. */
+ * scenario says which exit code is right, or judges `survived`. */
 
 #include <signal.h>
 #include <stdio.h>
@@ -61,6 +61,15 @@ static bool code_is_expected(const struct run *run, bool just, int code)
     return false;
 }
 
+/* A crash before the first fault is an error of the run, because it shows nothing about faults. */
+static bool is_crash_judged(const struct run *run)
+{
+    for (uint32_t i = 0; i < run->scenario->expect.count; i++)
+        if (run->scenario->expect.at[i].metric == METRIC_SURVIVED)
+            return run->evidence.fault_count > 0;
+    return false;
+}
+
 static uint32_t faults_to_come(const struct run *run)
 {
     const struct scenario *scenario = run->scenario;
@@ -83,11 +92,14 @@ void program_tick(struct run *run)
                  code, run->program_log);
         return;
     }
-    if (code != 0 && !code_is_expected(run, false, code)) {
-        run_fail(run,
-                 "the workload's program ended by itself with exit code %d; expect `exit_code` if "
-                 "that is right",
-                 code);
+    run->evidence.crashed_ns = code != 0 ? run->loop.mono_ns : 0;
+    if (code != 0 && !code_is_expected(run, false, code) && !is_crash_judged(run)) {
+        run_abort(run,
+                  evidence_text(&run->evidence,
+                                "the workload's program ended by itself with exit code %d%s", code,
+                                !run->options->of_options ? "; expect `exit_code` if that is right"
+                                : run->engine.faults_begun == 0 ? ", before the outage"
+                                                                : ""));
         return;
     }
     char rest[64] = "";

@@ -40,10 +40,17 @@ void run_fail(struct run *run, const char *format, ...)
     char *text cleanup(text_release) = text_new_list(format, arguments);
     va_end(arguments);
     evidence_fail(&run->evidence, run->loop.mono_ns, text);
+    run->failed = true;
     if (run->stage == STAGE_PHASES)
         timeline_wake(run);
     else if (run->stage != STAGE_DRAIN && run->stage != STAGE_END)
         stage_enter(run, STAGE_END);
+}
+
+void run_abort(struct run *run, const char *reason)
+{
+    evidence_fail(&run->evidence, run->loop.mono_ns, reason);
+    timeline_wake(run);
 }
 
 void run_note(struct run *run, const char *format, ...)
@@ -65,7 +72,7 @@ static void on_signal(void *context, int number)
 {
     struct run *run = context;
     run->spoilt = true;
-    if (run->evidence.harness != NULL) { /* the second: at once */
+    if (run->failed || run->engine.failed) { /* the second: at once */
         if (run->stage != STAGE_END)
             stage_enter(run, STAGE_END);
         recount_stop(run->recount);
@@ -94,6 +101,11 @@ static void on_changed(void *context, struct region_process *region, const char 
     uint64_t now_ns = run->loop.mono_ns;
     if (run->cluster.stopping) {
         run_end_loop(run);
+        return;
+    }
+    if (run->stage == STAGE_CHECK) {
+        if (region->state != REGION_RUNNING)
+            run_fail(run, "%s stopped during your check", region->name);
         return;
     }
     if (run->stage == STAGE_START) {
@@ -285,9 +297,9 @@ static void on_tick(uv_timer_t *timer)
 {
     struct run *run = timer->data;
     loop_refresh_time(&run->loop);
-    if (run->stage > STAGE_START && run->stage < STAGE_END)
+    if (run->stage > STAGE_START && run->stage < STAGE_CHECK)
         watch_tick(run->watch, run->loop.mono_ns);
-    if (run->space_ticks++ % SPACE_TICKS == 0 && run->evidence.harness == NULL)
+    if (run->space_ticks++ % SPACE_TICKS == 0 && !run->failed)
         check_space(run);
     commands_look_at_keys(run->inject, run->ticked_ns);
     incident_log_check_timer(&run->cluster, run->ticked_ns);
@@ -326,6 +338,7 @@ static void close_all(struct run *run)
     if (run->workload != NULL)
         workload_free(run->workload);
     step_deinit(&run->step);
+    step_deinit(&run->user_check);
     uv_close((uv_handle_t *)&run->deadline, NULL);
     signals_close(&run->signals);
     uv_close((uv_handle_t *)&run->tick, NULL);
@@ -373,7 +386,7 @@ static void conclude(struct run *run)
     struct buf error cleanup(buf_deinit) = {0};
     progress_stage(run, "judging");
     run->spoilt |= file_free_bytes(run->output.directory) < OUTPUT_BYTES_FULL;
-    if (run->journal != NULL)
+    if (run->journal != NULL && !run->evidence.has_journal) /* a check needs it earlier */
         report_journal_save(&run->evidence, run->journal, run->output.directory, &error);
     if (!run->options->keep_data)
         output_drop_data(&run->output);
@@ -419,7 +432,7 @@ static void live(struct run *run)
     if (!begin(run, &error)) {
         run->evidence.harness = evidence_text(&run->evidence, "%s", buf_text(&error));
         run->stage = STAGE_END;
-        run->entered = true;
+        run->entered = run->failed = true;
         cluster_stop(&run->cluster);
     }
     if (!run->cluster.stopping || !cluster_stopped(&run->cluster))
@@ -441,6 +454,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     run->evidence.scenario_file = options->file;
     run->evidence.title = options->publish.title;
     run->evidence.no_values = options->publish.no_values;
+    run->evidence.notes_crashes = run_has_program(run);
     run->evidence.of_options = options->of_options;
     run->evidence.scenario_text = bytes_copy_text(&run->evidence.arena, options->text);
     plans_init(&run->plans, run->scenario->cluster.region[0].id, &run->scenario->cluster.accounts);
@@ -452,6 +466,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
         terminal_print_lines(buf_view(&error));
     } else {
         step_remove_logs(run);
+        user_check_remove_log(run);
         live(run);
         conclude(run);
         exit_code = run->outcome.exit;

@@ -8,7 +8,7 @@
  *
  *     start --all serve--> prepare --tables--> phases --over, stopped--> drain --answered--> heal
  *       --> settle --all equal, or time is over--> look, ledgers, scan (, age, scan again),
- *       home counts, recount --> end
+ *       home counts, recount --> the user's check --> end
  */
 
 #include <stdbool.h>

@@ -47,10 +47,11 @@ enum run_stage {
     STAGE_RESCAN,
     STAGE_HOMES,
     STAGE_RECOUNT,
+    STAGE_CHECK,
     STAGE_END
 };
 
-/* The command of the current phase. */
+/* The command of the current phase, or the user's check. */
 enum step_state { STEP_DONE, STEP_RUNNING, STEP_FAILED, STEP_STOPPED };
 struct step {
     enum step_state state;
@@ -135,10 +136,13 @@ struct run {
     enum run_stage stage;
     uint64_t stage_ns; /* when it began */
     bool spoilt;       /* by a signal or a full disk */
-    bool entered;      /* what the stage begins by a tick has begun */
+    bool failed;       /* so that its losses cannot be counted */
+    bool evidence_closed;
+    bool entered; /* what the stage begins by a tick has begun */
     struct engine engine;
     bool stepping; /* its actions are being carried out */
-    struct step step;
+    struct step step, user_check;
+    uint64_t journal_mark; /* of journal_seal */
     struct load load;
     struct progress progress;
     char *program_log;   /* where an exec workload's output goes; NULL: there is none */
@@ -159,6 +163,10 @@ static inline bool run_has_program(const struct run *run)
 /* run.c */
 /* The run itself has failed: the first reason stays. Goes on to the end. */
 void run_fail(struct run *run, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* Likewise, where a command of the user's has failed. The run still heals, and counts its losses.
+ */
+void run_abort(struct run *run, const char *reason);
 
 /* Adds an event of the kind "note" that is of no Region. */
 void run_note(struct run *run, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -205,6 +213,12 @@ void step_stop(struct run *run);
 void step_deinit(struct step *step);
 /* Prints the last output of a step that failed or was stopped. */
 void step_print_failure(const struct run *run);
+
+/* user_check.c */
+void user_check_remove_log(const struct run *run);
+bool user_check_is_due(const struct run *run);
+void user_check_begin(struct run *run);
+void user_check_tick(struct run *run);
 
 /* tombstone_expiry.c: moves all clocks on past the age at which tombstones go, and waits until they
  * have. */

@@ -112,7 +112,7 @@ static void end_recount(struct run *run)
         program_tables_conclude(run, running(run, true));
     if (run->scenario->homes != NULL)
         home_counts_conclude(run);
-    stage_enter(run, STAGE_END);
+    stage_enter(run, user_check_is_due(run) ? STAGE_CHECK : STAGE_END);
 }
 
 static void on_recounted(void *context, uint64_t count, const char *error)
@@ -156,9 +156,11 @@ static void begin_look(struct run *run)
         stage_enter(run, is_strong(run) && !run_has_program(run) ? STAGE_SCAN : STAGE_LEDGERS);
 }
 
-/* Faults first, so that nothing is started again. */
-static void end(struct run *run)
+static void close_evidence(struct run *run)
 {
+    if (run->evidence_closed)
+        return;
+    run->evidence_closed = true;
     program_end(run);
     run->evidence.ended_ns = run->loop.mono_ns;
     if (run->watch != NULL)
@@ -167,6 +169,12 @@ static void end(struct run *run)
     load_conclude(&run->load, &run->evidence);
     note_down(run);
     run_end_faults(run);
+}
+
+/* Faults end first, so that nothing is started again. */
+static void end(struct run *run)
+{
+    close_evidence(run);
     listing_end(run);
     recount_stop(run->recount);
     load_cancel(run->table_load);
@@ -258,7 +266,8 @@ void stage_enter(struct run *run, enum run_stage stage)
         begin_recount(run);
         return;
     case STAGE_HEAL: /* the engine says when */
-    case STAGE_END:  /* not from within what is to be freed */
+    case STAGE_CHECK:
+    case STAGE_END: /* not from within what is to be freed */
         return;
     case STAGE_SETTLE:
         progress_stage(run, is_strong(run) ? "waiting until all have caught up"
@@ -312,6 +321,13 @@ void stage_tick(struct run *run)
     case STAGE_HOMES:
         if (home_counts_answered(run))
             stage_enter(run, STAGE_RECOUNT);
+        return;
+    case STAGE_CHECK:
+        if (!run->evidence_closed) {
+            close_evidence(run);
+            user_check_begin(run);
+        }
+        user_check_tick(run);
         return;
     case STAGE_END:
         if (!run->entered) {

@@ -31,8 +31,8 @@ static void enter(struct run *run, enum step_state state, const char *event_kind
 static void fail(struct run *run, const char *reason)
 {
     enter(run, STEP_FAILED, REPORT_STEP_FAILED);
-    run_fail(run, "step %s %s; its output is in " LOG_NAME, engine_phase(&run->engine)->name,
-             reason, run->engine.phase + 1);
+    run_abort(run, evidence_text(&run->evidence, "step %s %s; its output is in " LOG_NAME,
+                                 engine_phase(&run->engine)->name, reason, run->engine.phase + 1));
 }
 
 void step_remove_logs(const struct run *run)
@@ -49,7 +49,7 @@ void step_begin(struct run *run)
     char *path cleanup(text_release) = new_log_path(run, run->engine.phase);
     enter(run, STEP_RUNNING, REPORT_STEP_BEGAN);
     run->step.alive = workload_start_command(run->workload, engine_phase(&run->engine)->run, path,
-                                             &run->step.supervisor);
+                                             NULL, &run->step.supervisor);
     if (!run->step.alive)
         fail(run, "could not be started");
 }

@@ -34,6 +34,8 @@ static void observe_load(struct run *run, struct engine_load *ret)
     const struct traffic *traffic = run_has_program(run) ? run->cluster.traffic : NULL;
     ret->writes =
         traffic != NULL ? traffic_acknowledged_writes(traffic) : run->evidence.history.write_count;
+    for (uint32_t i = 0; traffic != NULL && i < run->cluster.region_count; i++)
+        ret->writes_in[i] = traffic_acknowledged_in(traffic, i);
     ret->served = stacks_have_served(run->cluster.stacks, engine->phase_ns);
     if (engine_awaits_homes(engine, run->loop.mono_ns))
         ret->homes_written =
@@ -160,7 +162,8 @@ static void step(struct run *run, enum engine_input_kind kind, const char *heal_
         return;
     struct engine_input input = {.kind = kind,
                                  .now_ns = run->loop.mono_ns,
-                                 .failed = run->evidence.harness != NULL,
+                                 .failed = run->failed,
+                                 .aborted = run->evidence.harness != NULL,
                                  .heal_error = heal_error,
                                  .faults = observe_faults(run)};
     run->stepping = true;

@@ -99,13 +99,21 @@ static void begin_due_faults(struct engine *engine, const struct engine_faults *
 
 /* ---- Phases ---- */
 
+static uint64_t count_writes(const struct scenario_until *until, const struct engine_load *load)
+{
+    uint64_t count = 0;
+    for (uint8_t i = 0; i < SCENARIO_REGIONS_MAX; i++)
+        count += until->regions >> i & 1 ? load->writes_in[i] : 0;
+    return until->regions != 0 ? count : load->writes;
+}
+
 static void begin_phase(struct engine *engine, const struct engine_input *input)
 {
     const struct scenario_phase *phase = engine_phase(engine);
     engine->next_fault = 0;
     engine->phase_ns = engine->changed_ns = engine->now_ns;
     engine->wait_ns = engine->now_ns + phase->for_ns;
-    engine->phase_writes = input->load.writes;
+    engine->phase_writes = count_writes(&phase->until, &input->load);
     engine->resting = phase->idle;
     engine->step_due = phase->run != NULL;
     emit(engine, ACTION_BEGIN_PHASE);
@@ -207,7 +215,8 @@ static void await_load(struct engine *engine, const struct engine_input *input)
     enum engine_wait wait = load->program_ended ? WAIT_IN_VAIN : WAIT_PENDING;
     if (until->homes_written != 0)
         wait = load->homes_written;
-    else if (until->served ? load->served : load->writes - engine->phase_writes >= until->writes)
+    else if (until->served ? load->served
+                           : count_writes(until, load) - engine->phase_writes >= until->writes)
         wait = WAIT_MET;
     if (wait == WAIT_MET)
         next_phase(engine, input, false);
@@ -399,6 +408,8 @@ void engine_step(struct engine *engine, const struct engine_input *input)
     engine->now_ns = input->now_ns;
     engine->action_count = 0;
     engine->failed |= input->failed;
+    if (input->aborted && engine->stage == ENGINE_PLAYING)
+        end_phases(engine, false);
     if (input->kind == ENGINE_TICK)
         tick(engine, input);
     else if (input->kind == ENGINE_HEALED)

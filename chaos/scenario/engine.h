@@ -42,8 +42,9 @@ struct engine_faults {
 };
 
 struct engine_load {
-    uint64_t writes; /* acknowledged so far */
-    bool served;     /* a user of the service has got a good response since `phase_ns` */
+    uint64_t writes;                          /* acknowledged so far */
+    uint64_t writes_in[SCENARIO_REGIONS_MAX]; /* likewise, of a program */
+    bool served; /* a user of the service has got a good response since `phase_ns` */
     enum engine_wait homes_written; /* likewise; needed only while engine_awaits_homes */
     bool program_ended;
     bool step_done;                       /* the command of ACTION_RUN_STEP has succeeded */
@@ -65,7 +66,8 @@ struct engine_replicas {
 struct engine_input {
     enum engine_input_kind kind;
     uint64_t now_ns;
-    bool failed;            /* the run has failed or was interrupted: only heal, and end */
+    bool failed;  /* the run has failed or was interrupted: only heal, and end */
+    bool aborted; /* a command of the user has failed: skip the phases, but heal and settle */
     const char *heal_error; /* NULL: all is healed */
     struct engine_faults faults;
     struct engine_load load;

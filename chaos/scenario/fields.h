@@ -194,6 +194,7 @@ void scenario_check_accounts(struct reader *reader, const struct node *node);
 void scenario_read_transitions(struct reader *reader, const struct node *node, void *into);
 void scenario_read_links(struct reader *reader, const struct node *node, void *into);
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into);
+void scenario_read_check(struct reader *reader, const struct node *node, void *into);
 void scenario_read_run(struct reader *reader, const struct node *node, void *into);
 void scenario_read_heal(struct reader *reader, const struct node *node, void *into);
 void scenario_read_until(struct reader *reader, const struct node *node, void *into);

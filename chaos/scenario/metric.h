@@ -154,7 +154,10 @@
            .option = "at-risk")                                                                    \
     METRIC(AT_RISK_TIME, "at_risk_seconds", TIME, BY_TABLE, keyed, at_risk, EVERY_RUN,             \
            "The greatest age of a write that no other Region had confirmed, before any outage",    \
-           .option = "at-risk")
+           .option = "at-risk")                                                                    \
+    METRIC(SURVIVED, "survived", BOOL, 0, run, survived,                                           \
+           PROGRAMS("only a program (`kind: exec`) can crash"),                                    \
+           "Whether the program did not crash, and went on writing until the faults were over")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

@@ -24,6 +24,16 @@ void scenario_read_run(struct reader *reader, const struct node *node, void *int
     ((struct scenario_phase *)into)->run = program.exec;
 }
 
+void scenario_read_check(struct reader *reader, const struct node *node, void *into)
+{
+    struct scenario *scenario = into;
+    struct scenario_workload program = {0};
+    scenario_read_exec(reader, node, &program);
+    scenario->user_check = program.exec;
+    if (scenario->workload.kind != SCENARIO_EXEC)
+        reader_fail(reader, node, "this is for a program: Tidemark checks a built-in workload");
+}
+
 void scenario_read_until(struct reader *reader, const struct node *node, void *into)
 {
     struct scenario_phase *phase = into;
@@ -52,6 +62,9 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         reader_fail(reader, node, "give `served` a phase of its own");
     if (until->writes != 0 && (others || until->served))
         reader_fail(reader, node, "give `writes` a phase of its own");
+    if (until->regions != 0 &&
+        (until->writes == 0 || reader->scenario->workload.kind != SCENARIO_EXEC))
+        reader_fail(reader, node_find(node, "regions"), "this needs `writes`, and a program");
     const char *no_homes = scenario_never_measured(reader->scenario, METRIC_STRAYS);
     if (until->homes_written != 0 && no_homes != NULL)
         reader_fail(reader, node_find(node, "homes_written"), "%s", no_homes);

@@ -21,8 +21,6 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-/* Exit codes of shells, of env(1) and of ours for a program that could not be executed. */
-enum { EXIT_NOT_A_PROGRAM = 126, EXIT_NOT_STARTED = 127 };
 /* Later it is the program's own, or of something that it had started. */
 #define BEGINNING_NS UINT64_C(1000000000)
 
@@ -238,7 +236,7 @@ static void on_child(uv_signal_t *handle, int number)
 }
 
 bool workload_start_command(const struct workload *workload, const char *const *argv,
-                            const char *path, struct program_supervisor *ret)
+                            const char *path, const char *lost, struct program_supervisor *ret)
 {
     int fd = path ? open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644) : STDERR_FILENO;
     if (fd < 0) {
@@ -247,6 +245,8 @@ bool workload_start_command(const struct workload *workload, const char *const *
     }
     struct text_list environment cleanup(text_list_deinit) = {0};
     build(workload, &environment);
+    if (lost != NULL)
+        set(&environment, "TIDEMARK_LOST", lost);
     const struct program_supervisor_config config = {.argv = (char *const *)(uintptr_t)argv,
                                                      .environment = environment.at,
                                                      .output = fd,
@@ -269,8 +269,8 @@ void exec_start(struct workload *workload)
     workload->process_used = true;
     workload->process_from_ns = workload->config.loop->mono_ns;
     check(uv_signal_start(&workload->child, on_child, SIGCHLD) == 0);
-    workload->process_runs = workload_start_command(workload, workload->settings->exec,
-                                                    workload->config.output, &workload->supervisor);
+    workload->process_runs = workload_start_command(
+        workload, workload->settings->exec, workload->config.output, NULL, &workload->supervisor);
     if (!workload->process_runs)
         ended(workload, EXIT_NOT_STARTED);
 }

@@ -358,16 +358,22 @@ static const char *last_lines(const char *text, size_t len)
     return at;
 }
 
-void program_output_tail(const char *path, off_t from, struct buf *to)
+void program_output_end(const char *path, off_t from, struct buf *to)
 {
     char text[TAIL_BYTES];
-    struct buf clean cleanup(buf_deinit) = {0};
     int fd cleanup(file_close) = open(path, O_RDONLY | O_CLOEXEC);
     off_t start = fd < 0 ? 0 : lseek(fd, 0, SEEK_END) - TAIL_BYTES;
     ssize_t len = fd < 0 ? 0 : pread(fd, text, sizeof(text), start > from ? start : from);
     const char *at = len > 0 ? last_lines(text, (size_t)len) : NULL;
-    text_clean(at != NULL ? bytes_make(at, (size_t)(text + len - at)) : bytes_literal("nothing"),
-               &clean);
+    if (at != NULL)
+        text_clean(bytes_make(at, (size_t)(text + len - at)), to);
+}
+
+void program_output_tail(const char *path, off_t from, struct buf *to)
+{
+    struct buf clean cleanup(buf_deinit) = {0};
+    program_output_end(path, from, &clean);
+    buf_append_text(&clean, clean.len == 0 ? "nothing" : "");
     for (char *line, *lines = (char *)buf_text(&clean); (line = strsep(&lines, "\n")) != NULL;)
         if (lines != NULL || *line != 0)
             buf_printf(to, "  | %s\n", line);

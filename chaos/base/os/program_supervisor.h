@@ -18,6 +18,8 @@
 #include "conflict/base/bytes.h"
 
 enum { SUPERVISOR_TAIL_BYTES = 1 << 14 }; /* of the output's end, kept in any case */
+/* Exit codes of shells, of env(1) and of ours for a program that could not be executed. */
+enum { EXIT_NOT_A_PROGRAM = 126, EXIT_NOT_STARTED = 127 };
 #define SUPERVISOR_OUTPUT_MAX (UINT64_C(16) << 20)
 
 struct program_supervisor_config {
@@ -45,7 +47,9 @@ void program_supervisor_pause(const struct program_supervisor *supervisor, bool 
 /* False: it still runs. `flags` are those of waitpid. */
 bool program_supervisor_reap(struct program_supervisor *supervisor, int flags, int *ret_code);
 
-/* Appends the last lines that a file of output has from an offset on, fit for a terminal. */
+/* Appends the last lines that a file of output has from an offset on, as clean UTF-8. */
+void program_output_end(const char *path, off_t from, struct buf *to);
+/* The same, indented for a terminal. */
 void program_output_tail(const char *path, off_t from, struct buf *to);
 
 #endif

@@ -44,7 +44,7 @@ struct journal_writer {
     bool restarts;                        /* for the next block that is handed over */
     uv_timer_t timer;
     uv_work_t job;
-    bool busy, closed, error_printed;
+    bool busy, sealed, closed, error_printed;
 };
 
 /* ---- The job ---- */
@@ -125,6 +125,8 @@ static void on_written(uv_work_t *job, int status)
 
 static void hand_over(struct journal_writer *writer)
 {
+    if (writer->sealed)
+        return;
     struct queued *queued = xmalloc(sizeof(*queued));
     *queued = (struct queued){.block = writer->filling, .restarts = writer->restarts};
     writer->restarts = false;
@@ -285,10 +287,18 @@ static void on_timer_closed(uv_handle_t *handle)
     free_if_done(writer);
 }
 
-void journal_writer_close(struct journal_writer *writer)
+uint64_t journal_seal(struct journal_writer *writer)
 {
     writer->next.flags |= BLOCK_LAST;
     flush(writer);
     hand_over(writer);
+    block_begin(&writer->next, &writer->filling);
+    writer->sealed = true;
+    return writer->handed_count;
+}
+
+void journal_writer_close(struct journal_writer *writer)
+{
+    journal_seal(writer);
     uv_close((uv_handle_t *)&writer->timer, on_timer_closed);
 }

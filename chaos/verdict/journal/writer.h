@@ -39,6 +39,8 @@ void journal_write_row(struct journal_writer *writer, const struct journal_row *
 void journal_write_reset(struct journal_writer *writer, uint32_t connection, uint64_t start_ns);
 /* Hands all rows so far to the disk. Returns a mark for journal_has_written. */
 uint64_t journal_flush(struct journal_writer *writer);
+/* Likewise, and ends the journal: later rows are dropped, and leave no gap. */
+uint64_t journal_seal(struct journal_writer *writer);
 /* Whether a reader finds all rows before the mark, or a gap in their place. */
 enum journal_progress { JOURNAL_WRITING, JOURNAL_WRITTEN, JOURNAL_UNWRITABLE };
 enum journal_progress journal_has_written(const struct journal_writer *writer, uint64_t mark);

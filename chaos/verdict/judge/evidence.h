@@ -331,6 +331,13 @@ struct evidence {
     bool exited;   /* an exec workload's program has ended */
     int exit_code; /* with this; 128 + the signal */
     bool cut_off;  /* it did not end by itself: the run was over, and a signal of ours ended it */
+    uint64_t crashed_ns; /* when it ended by itself with a code other than 0; 0: it did not */
+    bool notes_crashes;  /* false: an older release saved the run */
+    struct {
+        bool ended; /* by itself, and in time */
+        int exit_code;
+        const char *output; /* its last lines; NULL: none */
+    } user_check;
 };
 
 /* The evidence holds on to the scenario. */

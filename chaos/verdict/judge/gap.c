@@ -26,7 +26,7 @@ _Static_assert(SCENARIO_METRIC_COUNT <= 64, "a set of measurements is a word");
 #define AT_RISK (ONLY(AT_RISK_COUNT) | ONLY(AT_RISK_TIME))
 #define HOMES (ONLY(STRAYS) | ONLY(ROUTED) | ONLY(TAKEOVER) | ONLY(FAILBACK))
 #define TRIGGERS (ONLY(HANDLED_TWICE) | ONLY(NEVER_HANDLED) | ONLY(HANDLED_LOST))
-#define PROGRAM (ONLY(EXIT_CODE) | ONLY(USER_OUTAGE) | ONLY(USER_ERROR_RATE))
+#define PROGRAM (ONLY(EXIT_CODE) | ONLY(SURVIVED) | ONLY(USER_OUTAGE) | ONLY(USER_ERROR_RATE))
 
 #define NOT_OF_JOURNAL (REPLICAS | AT_RISK | HOMES | TRIGGERS | PROGRAM)
 /* This names each measurement, so that a new one is intact under no gap until it is added here. */

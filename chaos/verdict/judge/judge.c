@@ -285,6 +285,21 @@ static void judge_reads(struct judge *judge)
     end(judge);
 }
 
+static bool judge_user_check(struct outcome *outcome, struct verdict *ret)
+{
+    const struct evidence *evidence = outcome->evidence;
+    verdict_init(ret);
+    if (!evidence->user_check.ended)
+        verdict_worsen(ret, VERDICT_UNKNOWN, "your check has no result, because %s",
+                       evidence->harness != NULL ? "the run failed" : "the replicas did not agree");
+    else if (evidence->user_check.exit_code != 0)
+        verdict_worsen(ret, VERDICT_WRONG, "your check failed with exit code %d",
+                       evidence->user_check.exit_code);
+    else
+        buf_append_text(&ret->text, "your check passed");
+    return outcome->scenario->user_check != NULL && !evidence->ongoing;
+}
+
 /* ---- Measured, and not judged but by expectations ---- */
 
 /* In eventual mode no order is promised, so none is judged; whoever expects one, or none, is told.
@@ -337,11 +352,13 @@ void outcome_judge(const struct evidence *evidence, uint64_t (*now_ns)(void), st
     judge_copies(&judge);
     judge_reads(&judge);
     (void)try_check(&judge, CHECKER_HOMES, judge_homes);
+    (void)try_check(&judge, CHECKER_USER, judge_user_check);
     judge_gaps(outcome);
     accounting_fill(outcome);
     measure_tables(outcome);
     measure_delayed(outcome);
     measure_service(outcome);
+    measure_paused_regions(outcome);
     measure_homes(outcome);
     measure_users(outcome);
     measure_weak_order(outcome);

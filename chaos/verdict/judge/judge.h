@@ -17,6 +17,8 @@ const struct outcome_check *judge_first_check(const struct outcome *outcome,
 /* What a limit alone makes of the run. */
 enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found);
 
+/* The `until` of a phase of the evidence. */
+struct scenario_until judge_awaited(const struct outcome *outcome, uint32_t phase);
 bool judge_has_threshold(const struct outcome *outcome, enum scenario_metric metric);
 /* Whether `outcome->missing` may not be exactly the writes that are missing. Without any
  * acknowledged write the empty list is exact, although the RPO is unknown. */

@@ -79,17 +79,28 @@ static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
     return ranks[b] > ranks[a] ? b : a;
 }
 
-/* `failed_over` decides only if all else holds, so that a broken threshold keeps its exit code. */
+/* An unknown `failed_over` or `survived` decides only if all else holds, so that a broken threshold
+ * keeps its exit code. */
 static enum outcome_exit result_of_thresholds(const struct outcome *outcome)
 {
-    enum outcome_exit others = OUTCOME_PASS, failed_over = OUTCOME_PASS;
+    enum outcome_exit others = OUTCOME_PASS, unproven = OUTCOME_PASS;
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         const struct outcome_expect *found = &outcome->expects[i];
-        enum outcome_exit *result =
-            found->expect->metric == METRIC_FAILED_OVER ? &failed_over : &others;
-        *result = graver(*result, judge_limit(outcome, found));
+        enum scenario_metric metric = found->expect->metric;
+        if (found->result == THRESHOLD_UNKNOWN &&
+            (metric == METRIC_FAILED_OVER || metric == METRIC_SURVIVED))
+            unproven = OUTCOME_UNKNOWN;
+        else
+            others = graver(others, judge_limit(outcome, found));
     }
-    return others != OUTCOME_PASS ? others : failed_over;
+    return others != OUTCOME_PASS ? others : unproven;
+}
+
+struct scenario_until judge_awaited(const struct outcome *outcome, uint32_t phase)
+{
+    const struct scenario *scenario = outcome->scenario;
+    return phase < scenario->phase_count ? scenario->phases[phase].until
+                                         : (struct scenario_until){0};
 }
 
 static enum outcome_exit result_of_checks(const struct outcome *outcome)
@@ -104,8 +115,11 @@ static enum outcome_exit result_of_checks(const struct outcome *outcome)
         (judge_needs_complete(outcome) && judge_is_incomplete(outcome)))
         return OUTCOME_UNKNOWN;
     bool slow = evidence->stopped != NULL;
-    for (uint32_t i = 0; i < evidence->phase_count; i++)
+    for (uint32_t i = 0; i < evidence->phase_count; i++) {
+        if (evidence->phases[i].timed_out && judge_awaited(outcome, i).regions != 0)
+            return OUTCOME_UNKNOWN; /* the program does not use these Regions */
         slow |= evidence->phases[i].timed_out;
+    }
     return slow ? OUTCOME_SLOW : OUTCOME_PASS;
 }
 

@@ -111,6 +111,8 @@ bool measure_can_time(const struct outcome *outcome);
 /* measure_failed_over.c */
 /* Keeps the worst outage of the run and of each table. The context is the outcome. */
 void measure_note_outage(void *context, struct failover_outage outage);
+/* Notes each pause of a Region's replication as an outage of its strong tables. */
+void measure_paused_regions(struct outcome *outcome);
 /* Whether `workload.no_failover` lists the table. */
 bool measure_waits_on_purpose(const struct outcome *outcome, const char *table);
 /* Returns the outage that decides `failed_over` of a table or, if that is NULL, of the run. */

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* `failed_over`. The journal shows what the program did with each table during an outage. This file
  * adds what the journal cannot show: the homes of the items, and the users of a dead instance. The
- * measurement is never false, because the program might have failed over in a longer outage. */
+ * measurement is never false, because the program might have failed over in a longer outage.
+ * `survived` also judges the outages in which a program need not move. */
 
 #include <string.h>
 
@@ -82,6 +83,44 @@ void measure_note_outage(void *context, struct failover_outage outage)
         keep_worst(&outcome->worst_outage, outage);
 }
 
+struct pauses {
+    struct outcome *outcome;
+    bool met_strong; /* a strong table was tried in one; the tables are reported first */
+};
+
+static void note_pause(void *context, struct failover_outage outage)
+{
+    struct pauses *pauses = context;
+    const struct versions *versions = pauses->outcome->versions;
+    bool strong = outage.table != 0 &&
+                  versions->tables[versions->names[outage.table].table].final.ever_strong;
+    pauses->met_strong |= strong;
+    if (strong || (outage.table == 0 && pauses->met_strong))
+        measure_note_outage(pauses->outcome, outage);
+}
+
+void measure_paused_regions(struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    struct rto_fault *stops =
+        arena_array(&outcome->arena, struct rto_fault, evidence->fault_count + 1);
+    struct failover_options options = {.program = true,
+                                       .ongoing = evidence->excerpt,
+                                       .faults = stops,
+                                       .on_outage = note_pause,
+                                       .context = &(struct pauses){.outcome = outcome}};
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if (fault->verb == VERB_REPLICATION_PAUSE && !fault->refused &&
+            evidence_fault_scope(fault) == NULL)
+            stops[options.fault_count++] =
+                (struct rto_fault){fault->from_ns, fault->to_ns != 0 ? fault->to_ns : UINT64_MAX,
+                                   fault->regions, .stops = true};
+    }
+    if (options.fault_count > 0 && outcome->tables != NULL)
+        failover_measure(&outcome->history, &options, &(struct failover_figures){0});
+}
+
 const struct failover_outage *measure_worst_outage(const struct outcome *outcome, const char *table)
 {
     return table == NULL ? &outcome->worst_outage
@@ -107,4 +146,34 @@ struct range measure_of_failed_over(const struct outcome *outcome,
     return measure_worst_outage(outcome, expect->table)->conduct == FAILOVER_MOVED
                ? range_exact(1)
                : range_unknown(RANGE_OUTAGE);
+}
+
+/* Asks for no try during a stop, because a try that fails to connect is not in the journal. */
+struct range measure_of_survived(const struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    uint64_t from_ns = UINT64_MAX, to_ns = 0, first_ns = UINT64_MAX, last_good_ns = 0;
+    bool stopped = false;
+    if (evidence->crashed_ns != 0)
+        return range_exact(0);
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if (!measure_may_hurt(fault))
+            continue;
+        numbers_lower(&from_ns, fault->from_ns);
+        numbers_raise(&to_ns, fault->to_ns != 0 ? fault->to_ns : UINT64_MAX);
+        stopped |= measure_stops_region(fault);
+    }
+    if (to_ns == 0 || !evidence->exited || !evidence->notes_crashes)
+        return range_unknown(RANGE_NOTHING_TO_MEASURE);
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (!failover_is_write(op) || op->invoke_ns < from_ns)
+            continue;
+        numbers_lower(&first_ns, op->invoke_ns);
+        numbers_raise(&last_good_ns, op->outcome == HISTORY_OK ? op->invoke_ns : 0);
+    }
+    return (stopped || first_ns < to_ns) && last_good_ns >= to_ns
+               ? range_exact(1)
+               : range_unknown(RANGE_STOPPED_WRITING);
 }

@@ -30,7 +30,8 @@
     X(LEDGERS, "ledgers")                                                                          \
     X(STALENESS, "staleness")                                                                      \
     X(CONVERGE, "converge")                                                                        \
-    X(HOMES, "homes")
+    X(HOMES, "homes")                                                                              \
+    X(USER, "check")
 
 #define OUTCOME_ENUMERATOR(name, text) CHECKER_##name,
 enum checker { CHECKER_NONE, OUTCOME_CHECKERS(OUTCOME_ENUMERATOR) CHECKER_COUNT };

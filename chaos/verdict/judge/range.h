@@ -38,6 +38,7 @@ enum range_reason {
     RANGE_ITEMS_NOT_WRITTEN,
     RANGE_ITEM_WAITED_EARLIER,
     RANGE_ERRORS_HIDDEN,
+    RANGE_STOPPED_WRITING,
     RANGE_MOVE_UNTRIED,
     RANGE_MOVE_UNENDED,
     RANGE_WAITS,   /* outcome.failover has the details */

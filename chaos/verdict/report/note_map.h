@@ -297,6 +297,8 @@ NOTE(ROUTING_FORWARDED, WARNING, "Routing",
      "Send each write to its item's home.")
 NOTE(ROUTING_LATE, WARNING, "Routing", "{count} late write[|s] of table {table} reached {to} only "
      "after the move from {from}.", "Let your evacuation wait for replication before it switches.")
+NOTE(USER_CHECK_PASSED, FIGURE, "Your check", "It passed.")
+NOTE(USER_CHECK_LINE, FIGURE, "Your check", "| {line}")
 NOTE(LINEARIZABLE, FIGURE, "Checked", "The writes and strong reads are linearizable.")
 NOTE(NOT_LINEARIZABLE, WARNING, "Checked", "The writes and strong reads are not linearizable.")
 NOTE(CONVERGED, FIGURE, "Checked", "All Regions ended equal<, within {duration} after healing>.")
@@ -344,6 +346,8 @@ DOUBT(OUTAGE_IDLE, "No write was tried while {region} was stopped." NO_FAILOVER,
       "Keep the program writing. If it waits on purpose, give the drill --no-failover.")
 #undef NO_FAILOVER
 #undef ON_PURPOSE
+DOUBT(STOPPED_WRITING, "The program was not seen to write both during the outage and after it.",
+      "Let it write until Tidemark stops it. If it needs longer to recover, raise --after.")
 DOUBT(NO_WRITE_SINCE, "No write has succeeded< or failed{-idle}> since then.",
       "Keep the program writing after the fault, and let it move to another Region.")
 DOUBT(NOT_RECOVERED, "No write< to table {table}> has succeeded since that failure.",
@@ -570,6 +574,8 @@ NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be inje
 NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")
 NOTE(STOPPED, VERDICT, "", "stopped early: {why}")
 NOTE(PHASE_TIMED_OUT, VERDICT, "", "phase {phase} did not reach what it waits for in time")
+NOTE(PROGRAM_CRASHED, VERDICT, "", "the program crashed with exit code {exit_code}, at {moment}",
+     "Handle the error in its last lines, and retry in another Region.")
 NOTE(PROGRAM_CUT_OFF, VERDICT, "",
      "the program still ran when the phases were over, so Tidemark ended it",
      "Give the last phase a longer `for`.")

@@ -38,12 +38,15 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
                        struct buf *to);
 
 #define REPORT_PAGE_NAME "report.html"
+#define REPORT_EVENTS_NAME "events.ndjson"
 #define REPORT_LOST_NAME "lost.ndjson"
 /* The lines that follow a verdict: where the page is, and the list if it has entries. */
 void report_print_paths(const struct outcome *outcome, const char *directory);
 
 /* Writes the files of docs/reference/run-files.md into the directory, each whole or not at all. */
 bool report_write(const struct outcome *outcome, const char *directory, struct buf *error);
+/* Writes only lost.ndjson, also if the list may be incomplete. */
+bool report_write_lost(const struct outcome *outcome, const char *directory, struct buf *error);
 /* Reads a binary journal into the outcome, and writes it into the directory as journal.ndjson.gz.
  * The rows are too many to be held by the outcome, so report_write does not write them. */
 bool report_journal_save(struct evidence *evidence, const char *journal, const char *directory,

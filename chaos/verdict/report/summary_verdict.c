@@ -7,6 +7,7 @@
 #include <math.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 #include "conflict/base/alloc.h"
@@ -195,6 +196,22 @@ static void add_check(struct summary *summary, const struct outcome_check *found
                                                   .region = SCENARIO_REGION_ALL});
 }
 
+/* Adds the last lines of the user's check. Those of a failure are warnings, which all forms show.
+ */
+static void add_check_output(struct summary *summary)
+{
+    const struct outcome_check *found = measure_check(summary->outcome, CHECKER_USER);
+    const char *output = summary->outcome->evidence->user_check.output;
+    if (found == NULL)
+        return;
+    if (found->verdict.kind == VERDICT_OK)
+        note_add(summary, NOTE_USER_CHECK_PASSED);
+    char *lines cleanup(text_release) = output != NULL ? xstrdup(output) : NULL;
+    for (char *rest = lines, *line; (line = strsep(&rest, "\n")) != NULL;)
+        note_set_text(note_add(summary, NOTE_USER_CHECK_LINE, line), "tone",
+                      found->verdict.kind == VERDICT_OK ? "plain" : "warning");
+}
+
 static void add_failure(struct summary *summary)
 {
     const struct evidence_fault *dud = judge_dud(summary->outcome);
@@ -214,6 +231,7 @@ void summary_verdict(struct summary *summary)
     const struct evidence *evidence = outcome->evidence;
     uint32_t counts[OUTCOME_SLOW + 1] = {0};
     bool cut_off = false;
+    add_check_output(summary);
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         struct outcome_expect *found = &outcome->expects[i];
         add_limit(summary, found);
@@ -224,6 +242,10 @@ void summary_verdict(struct summary *summary)
     size_t first = json_array_size(summary->notes);
     bool passes = outcome->exit == OUTCOME_PASS;
     add_failure(summary);
+    if (evidence->crashed_ns != 0 && outcome->exit == OUTCOME_WRONG &&
+        judge_has_threshold(outcome, METRIC_SURVIVED))
+        note_add(summary, NOTE_PROGRAM_CRASHED, (uint32_t)evidence->exit_code,
+                 summary_moment(outcome, evidence->crashed_ns).text);
     const struct outcome_check *wrong = judge_disagreement(outcome);
     add_check(summary, wrong != NULL ? wrong : judge_first_check(outcome, VERDICT_WRONG));
     if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN) {

@@ -22,7 +22,7 @@
 #include "conflict/base/check.h"
 
 static const char scenario_name[] = "scenario.yaml";
-static const char events_name[] = "events.ndjson";
+static const char events_name[] = REPORT_EVENTS_NAME;
 static const char history_name[] = "history.ndjson.gz";
 static const char final_name[] = "remains.ndjson.gz";
 static const char journal_name[] = "journal.ndjson.gz";
@@ -174,6 +174,12 @@ static void fill_seed(const struct evidence *evidence, struct saved_sink *sink)
     buf_printf(&sink->to, "%" PRIu64 "\n", evidence->seed);
 }
 
+bool report_write_lost(const struct outcome *outcome, const char *directory, struct buf *error)
+{
+    return write_file(outcome, directory, (struct file){REPORT_LOST_NAME, .fill = fill_lost},
+                      error);
+}
+
 bool report_write(const struct outcome *outcome, const char *directory, struct buf *error)
 {
     /* What a run can be judged by again comes first: it is the part that cannot be made anew. */
@@ -184,7 +190,6 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
         {"figures.json", .text = report_figures},    {REPORT_PAGE_NAME, .text = report_html},
     };
     static const struct file final = {final_name, .save = saved_final_state_write};
-    static const struct file lost = {REPORT_LOST_NAME, .fill = fill_lost};
     if (mkdir(directory, 0755) != 0 && errno != EEXIST)
         return text_fail(error, "%s: cannot be made: %s\n", directory, strerror(errno));
     if (!outcome->evidence->has_journal) {
@@ -193,11 +198,11 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
     } else if (!write_file(outcome, directory, final, error)) {
         return false;
     }
-    remove_file(directory, lost.name); /* likewise */
+    remove_file(directory, REPORT_LOST_NAME); /* likewise */
     for (size_t i = 0; i < array_len(files); i++)
         if (!write_file(outcome, directory, files[i], error))
             return false;
-    return !report_has_lost(outcome) || write_file(outcome, directory, lost, error);
+    return !report_has_lost(outcome) || report_write_lost(outcome, directory, error);
 }
 
 void report_print_paths(const struct outcome *outcome, const char *directory)

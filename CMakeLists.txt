@@ -180,7 +180,7 @@ tm_embed(control console_file FILES chaos/control/console/*.html chaos/control/c
          chaos/control/console/*.svg)
 tm_embed(control openapi_source FILES chaos/control/openapi.yaml)
 tm_library(shares DIRS chaos/run/campaign LINKS report os)
-tm_library(run DIRS chaos/run LINKS control shares)
+tm_library(run DIRS chaos/run chaos/run/compare LINKS control shares)
 tm_library(sim DIRS chaos/sim/core chaos/sim/eventual chaos/sim/strong chaos/sim/consensus chaos/sim/copies chaos/sim
            LINKS region_core check)
 tm_library(simulate DIRS chaos/sim/scenario chaos/sim/search LINKS sim run)

@@ -18,6 +18,7 @@
 #include "chaos/cluster/render/render_notes.h"
 #include "chaos/run/campaign/repeat.h"
 #include "chaos/run/campaign/worker.h"
+#include "chaos/run/compare/series.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
@@ -37,7 +38,7 @@ struct arguments {
     const char *out;
     uint64_t seed, repeat, runs_max;
     struct share_place shard; /* count 0: not given */
-    bool has_repeat, keep_data, quiet, sandbox;
+    bool has_repeat, keep_data, quiet, sandbox, of_drill;
     char *allowed_ports;
     struct publish publish;
     struct import_options import;
@@ -106,6 +107,7 @@ static const struct option_row options[] = {
     {"shard", "I/N", WORKER_SHARD_HELP, .take = take_shard},
     {"sandbox", NULL, SANDBOX_HELP, MEMBER(sandbox)},
     {"allow-port", "PORT", SANDBOX_PORT_HELP, MEMBER(allowed_ports)},
+    {SERIES_OPTION, NULL, "The run is one outage of a drill", MEMBER(of_drill), .hidden = true},
     {"keep-data", NULL, "Keep the data of the Regions, in DIR/data", MEMBER(keep_data),
      .letter = 'k'},
     {"max-runs", "N",
@@ -268,6 +270,7 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
                                     .seed = seed + number - 1,
                                     .home = out != NULL ? out : directory,
                                     .directory = directory,
+                                    .of_options = arguments->of_drill,
                                     .keep_data = arguments->keep_data,
                                     .quiet = arguments->quiet,
                                     .publish = {arguments->publish.title,

@@ -615,7 +615,16 @@ const struct command command_table[] = {
      .run = explore_command,
      .group = "Run searches and scenarios"},
 
-    {"drill ... -- PROGRAM", "take a home Region away from your program", .main = drill_command},
+    {"drill ... -- PROGRAM", "try your program in each outage of a Region", .main = drill_command},
+
+    {"compare DIR DIR...", "show saved drills or runs in one table",
+     "Shows the folders of drills or of `chaos run` in one table, with their write latency and the "
+     "settings that differ. It gives no verdict.\v"
+     "Exit code: 0 done, 2 not understood, or a folder holds no run.",
+     OPTIONS({"out", "FILE", "Also write a page", MEMBER(out), .letter = 'o'},
+             {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
+             {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)}),
+     .offline = true, .run = compare_command},
 
     {"chaos ...", "run scenarios of faults, and judge them",
      .main = chaos_command},

@@ -33,6 +33,7 @@ int access_check_command(struct invocation *invocation);
 int access_watch_command(struct invocation *invocation);
 int api_command(struct invocation *invocation);
 int clock_command(struct invocation *invocation);
+int compare_command(struct invocation *invocation);
 int conflicts_command(struct invocation *invocation);
 int diff_command(struct invocation *invocation);
 int item_command(struct invocation *invocation);

@@ -17,6 +17,8 @@
 #include "region/api/harness/home_json.h"
 #include "region/api/json/json.h"
 
+enum { DOWN_DEFAULT_MS = 20000, DOWN_SPARE_MS = 5000 };
+
 struct arguments {
     struct drill_plan plan;
     struct command_request cluster;
@@ -25,7 +27,11 @@ struct arguments {
     json_t *services, *thresholds;
     struct table_sources sources;
     struct publish publish;
-    bool print, quiet, realistic, sandbox;
+    const struct row_outage *outages[DRILL_OUTAGE_COUNT];
+    uint32_t outage_count;
+    uint64_t jobs, repeat;
+    struct phrase down; /* the default of --for */
+    bool print, json, quiet, realistic, sandbox;
 };
 
 static void take_no_failover(void *arguments, char *table, struct argp_state *state)
@@ -44,34 +50,42 @@ static void take_no_failover(void *arguments, char *table, struct argp_state *st
 // clang-format off
 static const struct option_row options[] = {
     {.help = "The outage:", .group = 1},
-    {"lose", "REGION", "The Region to take away", MEMBER(plan.region)},
-    {"disk", NULL, "The Region loses its disk too, and comes back empty", MEMBER(plan.disk)},
-    {"for", "TIME", "How long the Region is down", MEMBER(plan.down)},
+    {"outages", "all|A,B", "Try these outages, each on a cluster of its own; implies --realistic",
+     MEMBER(plan.outages)},
+    {"lose", "REGION", "The Region that fails (default with --outages: the first)",
+     MEMBER(plan.region)},
+    {"disk", NULL, "Without --outages: the Region loses its disk too", MEMBER(plan.disk)},
+    {"for", "TIME", "How long an outage lasts (default with --outages: 20s, or 5s more than your "
+     "longest threshold on a wait)", MEMBER(plan.down)},
     {"before", "TIME",
-     "How long to wait before the outage (default: 5s). The wait begins when an item of that home "
-     "is written, or when the service first responds",
+     "How long to wait before the outage (default: 5s). The wait begins with the first write in "
+     "that Region or of that home, or when the service first responds",
      MEMBER(plan.before), .abbreviations = {"b"}},
     {"after", "TIME", "How long the program may go on afterwards (default: 15s)",
      MEMBER(plan.after), .abbreviations = {"a"}},
     {.help = "The cluster:", .group = 2},
+    {"tables", "PATH", "Make the tables of this file first; repeatable", MEMBER(sources.tables)},
+    {"items", "TABLE=PATH", "The items of such a table; repeatable", MEMBER(sources.items)},
+    {"parameters", "NAME=VALUE", "A parameter of the templates; repeatable",
+     MEMBER(sources.parameters)},
     {"cluster", "FILE", "Take the whole cluster from a file of `tidemark up --config`",
      MEMBER(cluster_file)},
     {"homes", "FILE", "Like --cluster, but ignore the file's witness and tables",
-     MEMBER(homes)},
-    {"config", "FILE", "The same as --homes", MEMBER(homes)},
+     MEMBER(homes), .hidden = true},
+    {"config", "FILE", "The same as --homes", MEMBER(homes), .hidden = true},
     {"mode", "MODE", "Use this mode for all tables: " HOME_MODES_EXPECTED, MEMBER(plan.mode),
      .abbreviations = {"m"}},
     {"control", "URL", "Without a file, copy the rules, Regions and link delays of this cluster "
-     "(default: $TIDEMARK_CONTROL, else 127.0.0.1:8474)", MEMBER(cluster.control), .letter = 'c',
-     .abbreviations = {"c", "co", "con"}},
-    {"regions", "A,B", "Use these Regions", MEMBER(regions), .abbreviations = {"re"}},
+     "(default without --outages: $TIDEMARK_CONTROL, else 127.0.0.1:8474)",
+     MEMBER(cluster.control), .letter = 'c', .abbreviations = {"c", "co", "con"}},
+    {"regions", "A,B", "Use these Regions (default with --outages: those of the tables)",
+     MEMBER(regions), .abbreviations = {"re"}},
     {"realistic", NULL, REALISTIC_HELP, MEMBER(realistic)},
-    {"tables", "PATH", "Make the tables of this file first; repeatable", MEMBER(sources.tables)},
     {.help = "A service, whose users are your program; it needs no rules:", .group = 3},
     {CONFIG_SERVICE_OPTION, .offset = offsetof(struct arguments, services)},
     {CONFIG_HEALTH_OPTION, MEMBER(health)},
     {CONFIG_ROUTING_OPTION, MEMBER(routing), .abbreviations = {"ro", "rou", "rout"}},
-    {.help = "Expectations (at most):", .group = 4},
+    {.help = "Thresholds (at most):", .group = 4},
     {"strays", "N", "Writes outside a home that serves (default: 0)", THRESHOLD},
     {"routed", NULL, "The writes must show that routing by home rules works", MEMBER(plan.routed)},
     {"rpo", "N|TIME", "Acknowledged writes that only the lost Region has, or the oldest one's age",
@@ -89,20 +103,29 @@ static const struct option_row options[] = {
      .abbreviations = {"u"}},
     {"both-wrote", "TIME", "The time of writes in two Regions at once", THRESHOLD},
     {"judge", "TABLE", "Apply --routed, --rpo, --at-risk, --missing and --failover to this table "
-     "alone; repeatable", MEMBER(plan.tables)},
+     "alone; repeatable", MEMBER(plan.tables), .abbreviations = {"j"}},
     {"only-table", "TABLE", "Leave all other tables, such as those of leases, out of the verdict; "
      "repeatable", MEMBER(plan.only_tables)},
     {"no-failover", "TABLE", "The program, or this table, waits for the Region on purpose; "
      "repeatable", .take = take_no_failover, .optional = true},
     {.help = "The run:", .group = 5},
+    {"check", "COMMAND", "A shell command that checks your data in the end. $TIDEMARK_LOST names "
+     "the file of the missing writes", MEMBER(plan.check)},
+    {"check-timeout", "TIME", "How long it may take (default: 1m)", MEMBER(plan.check_timeout)},
+    {"jobs", "N", "Run N outages at once (default: 1)", MEMBER(jobs), .low = 1,
+     .high = SERIES_JOBS_MAX, .initial = 1},
+    {"repeat", "N", "Run each outage with N seeds, and show its worst run", MEMBER(repeat),
+     .low = 1, .high = COMPARISON_REPEAT_MAX, .initial = 1},
+    {"json", NULL, "Print the table of outages as JSON", MEMBER(json)},
     {"sandbox", NULL, SANDBOX_HELP, MEMBER(sandbox)},
     {"allow-port", "PORT", SANDBOX_PORT_HELP, MEMBER(allowed_ports)},
     {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
-    {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
+    {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print),
+     .abbreviations = {"p"}},
     {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
      MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's', .abbreviations = {"se"}},
     {"out", "DIR", "Write the reports here (default: runs/drill/TIME)", MEMBER(out), .letter = 'o',
-     .abbreviations = {"o"}},
+     .abbreviations = {"o", "ou"}},
     {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
     {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
     {PUBLISH_NO_VALUES_OPTION, MEMBER(publish.no_values)},
@@ -111,17 +134,29 @@ static const struct option_row options[] = {
 };
 // clang-format on
 
-#define USAGE "--lose REGION --for TIME -- PROGRAM..."
-static const struct option_command command = {
-    "tidemark drill", options, USAGE,
-    .help = "Runs your program on a cluster of its own, takes a home Region away, and tells the "
-            "takeover time, the missing writes and the strays.\v"
-            "Without --cluster or --tables, the program makes its tables. It finds a service at "
-            "TIDEMARK_SERVICE_URL, and the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
-            "An older SDK ignores that variable: use --sandbox, or pass it the value as its "
-            "endpoint.\n\n"
-            "Exit code: 0 pass, 1 strays or wrong data, 2 not understood or an error of the run, 3 "
-            "unknown, 4 too slow."};
+#define USAGE_OF_ALL "--outages all --tables FILE -- PROGRAM..."
+#define USAGE_OF_ONE "--lose REGION --for TIME -- PROGRAM..."
+
+static const char *write_help(struct buf *to)
+{
+    buf_append_text(
+        to,
+        "Runs your program on a cluster of its own, lets one Region fail, and reports the "
+        "failover time and the missing writes. Without --outages, the Region crashes.\vOutages:\n");
+    for (size_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+        option_list_command(drill_outages[i].row.name, drill_outages[i].row.about, to);
+    buf_append_text(
+        to,
+        "\nThe program writes until it gets SIGTERM. Without --cluster or --tables, it makes its "
+        "tables. "
+        "It finds a service at TIDEMARK_SERVICE_URL, and the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
+        "An older SDK ignores that variable: use --sandbox, or pass it the value as its "
+        "endpoint.\n\n"
+        "Exit code: 0 pass, 1 wrong data, strays or a crash of the program, 2 not understood or an "
+        "error of the run, 3 "
+        "unknown, 4 too slow.");
+    return buf_text(to);
+}
 
 /* ---- Options ---- */
 
@@ -132,16 +167,84 @@ static bool check_time(const char *option, const char *time, struct buf *error)
            text_fail(error, "--%s: expected a time above 0, such as 5s or 500ms", option);
 }
 
+static const struct drill_outage *outage_of(const struct row_outage *row)
+{
+    return container_of(row, const struct drill_outage, row);
+}
+
+static bool read_outages(struct arguments *arguments, struct buf *error)
+{
+    const struct drill_plan *plan = &arguments->plan;
+    uint32_t chosen =
+        plan->outages != NULL ? 0 : 1U << (plan->disk ? DRILL_DESTROYED : DRILL_CRASH);
+    char *names cleanup(text_release) = plan->outages != NULL ? xstrdup(plan->outages) : NULL;
+    if (names == NULL && (arguments->jobs > 1 || arguments->repeat > 1 || arguments->json))
+        return text_fail(error, "--jobs, --repeat and --json need --outages");
+    if (names != NULL && plan->disk)
+        return text_fail(error, "leave out --disk: it is the outage `destroyed`");
+    for (char *rest = names, *name; (name = strsep(&rest, ",")) != NULL;) {
+        uint32_t named = 0;
+        for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+            named |=
+                (uint32_t)(strcmp(name, "all") == 0 || strcmp(name, drill_outages[i].row.name) == 0)
+                << i;
+        chosen |= named;
+        if (named != 0)
+            continue;
+        buf_printf(error, "--outages: there is no outage '%s'; expected all, or some of ", name);
+        for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+            buf_printf(error, "%s%s", i > 0 ? "," : "", drill_outages[i].row.name);
+        return false;
+    }
+    for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+        if (chosen >> i & 1)
+            arguments->outages[arguments->outage_count++] = &drill_outages[i].row;
+    return true;
+}
+
+/* Returns the longest threshold that the outage must outlast, or it could not be broken. */
+static uint64_t longest_wait_ms(const struct thresholds *thresholds)
+{
+    uint64_t longest_ns = 0, ns;
+    for (uint32_t i = 0; i < thresholds->count; i++) {
+        enum scenario_metric metric = thresholds->at[i].metric;
+        if (scenario_metric_info(metric)->timing && metric != METRIC_FAILBACK &&
+            value_time(bytes_text(thresholds->at[i].value), &ns) && ns > longest_ns)
+            longest_ns = ns;
+    }
+    return longest_ns / 1000000;
+}
+
+static bool read_times(struct arguments *arguments, struct buf *error)
+{
+    struct drill_plan *plan = &arguments->plan;
+    uint64_t ms = longest_wait_ms(&plan->thresholds) + DOWN_SPARE_MS;
+    arguments->down =
+        text_phrase("%.15gs", (double)(ms > DOWN_DEFAULT_MS ? ms : DOWN_DEFAULT_MS) / 1e3);
+    plan->down = plan->down != NULL ? plan->down : arguments->down.text;
+    return check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
+           check_time("after", plan->after, error) &&
+           (plan->check_timeout == NULL || check_time("check-timeout", plan->check_timeout, error));
+}
+
 static bool read_arguments(int argc, char **argv, struct arguments *arguments, struct buf *error)
 {
     struct drill_plan *plan = &arguments->plan;
     struct option_words words;
+    struct buf help cleanup(buf_deinit) = {0};
+    const struct option_command command = {
+        "tidemark drill", options, USAGE_OF_ALL "\n" USAGE_OF_ONE, .help = write_help(&help)};
     int ours = 1;
     while (ours < argc && strcmp(argv[ours], "--") != 0)
         ours++;
     option_parse(&command, ours, argv, arguments, &words);
-    if (words.count > 0 || ours + 1 >= argc || plan->region == NULL || plan->down == NULL)
-        return text_fail(error, "expected tidemark drill " USAGE);
+    if (words.count > 0 || ours + 1 >= argc ||
+        (plan->outages == NULL && (plan->region == NULL || plan->down == NULL)))
+        return text_fail(error, "expected tidemark drill " USAGE_OF_ALL
+                                "\nor tidemark drill " USAGE_OF_ONE);
+    json_t *check_text cleanup(json_release) = json_string(plan->check);
+    if (plan->check != NULL && json_string_length(check_text) == 0)
+        return text_fail(error, "--check: expected a command in UTF-8");
     for (int i = ours + 1; i < argc; i++) {
         if (json_array_append_new(plan->program, json_string(argv[i])) != 0)
             return text_fail(error, "word %d of the program is not UTF-8", i - ours);
@@ -159,9 +262,9 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
     json_each(table, plan->only_tables)
         if (!table_name_allowed(json_string_value(table)))
             return text_fail(error, "--only-table: expected " TABLE_NAME_EXPECTED);
-    return check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
-           check_time("after", plan->after, error) &&
-           thresholds_read(arguments->thresholds, &plan->thresholds, error);
+    return read_outages(arguments, error) &&
+           thresholds_read(arguments->thresholds, &plan->thresholds, error) &&
+           read_times(arguments, error);
 }
 
 /* ---- The settings of a running cluster ---- */
@@ -231,15 +334,16 @@ static bool read_settings(const struct arguments *arguments, struct config *conf
         {"/v1/regions", take_regions}, {"/v1/links", take_links}, {"/v1/homes", take_homes}};
     if (arguments->plan.file != NULL)
         return config_load(config, arguments->plan.file, error) && config_check(config, error);
-    if (arguments->services != NULL && arguments->cluster.control == NULL)
+    if ((arguments->services != NULL || arguments->plan.outages != NULL) &&
+        arguments->cluster.control == NULL)
         return true;
     bool good = true;
     for (size_t i = 0; i < array_len(routes) && good; i++) {
         json_t *answer cleanup(json_release) =
             command_fetch(&arguments->cluster, "GET", routes[i].path, "");
         if (answer == NULL)
-            buf_append_text(error,
-                            "a drill takes its rules from a running cluster, or from --homes FILE");
+            buf_append_text(error, "without --outages, a drill takes its settings from a running "
+                                   "cluster, or from --cluster FILE");
         good = answer != NULL && routes[i].take(answer, config, error);
     }
     return good;
@@ -250,25 +354,40 @@ static bool read_settings(const struct arguments *arguments, struct config *conf
 /* Lists the keys that --homes leaves out. Without a service, the program makes its own tables. */
 static const char *omitted_keys(const struct arguments *given, const struct config *config)
 {
-    return given->cluster_file != NULL             ? ""
-           : config->service.settings.regions != 0 ? CLUSTER_KEYS
-           : given->sources.tables != NULL         ? CLUSTER_KEYS "|items|parameters"
-                                                   : CLUSTER_KEYS "|items|parameters|tables";
+    return given->cluster_file != NULL || given->plan.outages != NULL ? ""
+           : config->service.settings.regions != 0 || given->sources.items != NULL ||
+                   given->sources.parameters != NULL
+               ? CLUSTER_KEYS
+           : given->sources.tables != NULL ? CLUSTER_KEYS "|items|parameters"
+                                           : CLUSTER_KEYS "|items|parameters|tables";
 }
 
-static bool apply_options(const struct arguments *given, struct config *config, struct buf *error)
+static bool has_given_regions(const struct arguments *given, const struct config *config)
 {
-    if ((given->regions != NULL && !config_set(config, "regions", given->regions, error)) ||
-        (given->health != NULL && !config_set_health(config, given->health, error)) ||
-        (given->routing != NULL && !config_set_routing(config, given->routing, error)) ||
-        (given->allowed_ports != NULL &&
-         !config_set_allowed_ports(config, given->allowed_ports, error)) ||
-        !config_set_services(config, given->services, error) || !config_read_service(config, error))
-        return false;
-    config->realistic |= given->realistic;
+    for (uint32_t i = 0; i < config_table_count; i++)
+        if (config->file_keys >> i & 1 && strcmp(config_table[i].key, "regions") == 0)
+            return true;
+    return given->regions != NULL || (given->plan.file == NULL && given->cluster.control != NULL);
+}
+
+static bool apply_options(struct arguments *given, struct config *config, struct buf *error)
+{
+    struct drill_plan *plan = &given->plan;
+    config->realistic |= given->realistic || plan->outages != NULL;
     config->sandbox |= given->sandbox;
     sources_override(&config->sources, &given->sources);
-    return true;
+    bool has_tables =
+        plan->outages != NULL || given->cluster_file != NULL || given->sources.tables != NULL;
+    return (given->regions == NULL || config_set(config, "regions", given->regions, error)) &&
+           (!has_tables ||
+            drill_fit_tables(plan, plan->outages != NULL && !has_given_regions(given, config),
+                             config, error)) &&
+           (given->health == NULL || config_set_health(config, given->health, error)) &&
+           (given->routing == NULL || config_set_routing(config, given->routing, error)) &&
+           (given->allowed_ports == NULL ||
+            config_set_allowed_ports(config, given->allowed_ports, error)) &&
+           config_set_services(config, given->services, error) &&
+           config_read_service(config, error);
 }
 
 /* ---- The run ---- */
@@ -293,19 +412,23 @@ static bool may_be_home(const struct config *config, uint16_t region)
     return (homes & home_region_bit(region)) != 0;
 }
 
-static bool check_limits(const struct drill_plan *plan, const struct config *config,
-                         struct buf *error)
+static bool check_thresholds(const struct drill_plan *plan, const struct config *config,
+                             struct buf *error)
 {
     if (plan->routed && json_object_size(config->homes) == 0)
-        return text_fail(error, "--routed needs home rules: add --homes");
+        return text_fail(error, "--routed needs home rules: add --cluster FILE");
     for (uint32_t i = 0; i < plan->thresholds.count; i++) {
         enum scenario_metric metric = plan->thresholds.at[i].metric;
         const char *option = scenario_metric_info(metric)->option;
         if (!plan->of_home && (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK))
-            return text_fail(error,
-                             "--%s needs a rule that gives items their home in %s: add --homes, or "
-                             "limit the service with --user-outage and --both-wrote",
-                             option, plan->region);
+            return text_fail(
+                error,
+                "--%s needs a rule that gives items their home in %s: add --cluster FILE, or "
+                "judge the service with --user-outage and --both-wrote",
+                option, plan->region);
+        if (metric == METRIC_STRAYS && json_object_size(config->homes) == 0 &&
+            config->service.settings.regions == 0)
+            return text_fail(error, "--strays needs home rules: add --cluster FILE");
         if (config->service.settings.regions == 0 &&
             (metric == METRIC_USER_OUTAGE || metric == METRIC_BOTH_WROTE))
             return text_fail(error, "--%s needs --service", option);
@@ -331,13 +454,65 @@ static void note_short_after(const struct drill_plan *plan, const struct config 
     }
 }
 
-static enum outcome_exit play(const struct arguments *arguments, struct scenario *scenario,
+static void write_scenario(void *plan, const struct row_outage *outage, uint64_t seed,
+                           struct buf *to)
+{
+    drill_write_scenario(plan, outage_of(outage), seed, to);
+}
+
+static json_t *settings_of(const struct drill_plan *plan)
+{
+    struct buf words cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < plan->thresholds.count; i++)
+        buf_printf(&words, " --%s %s", scenario_metric_info(plan->thresholds.at[i].metric)->option,
+                   plan->thresholds.at[i].value);
+    buf_printf(&words, "%s%s", plan->routed ? " --routed" : "",
+               plan->no_failover ? " --no-failover" : "");
+    json_each(table, plan->no_failover_tables)
+        buf_printf(&words, " --no-failover=%s", json_string_value(table));
+    json_each(table, plan->tables)
+        buf_printf(&words, " --judge %s", json_string_value(table));
+    json_each(table, plan->only_tables)
+        buf_printf(&words, " --only-table %s", json_string_value(table));
+    return json_pack("{ss,ss,ss,ss,ss,so}", "lose", plan->region, "before", plan->before, "for",
+                     plan->down, "after", plan->after, "thresholds",
+                     buf_text(&words) + (words.len > 0), "seed",
+                     json_sprintf("%llu", (unsigned long long)plan->seed));
+}
+
+static enum outcome_exit play_all(struct arguments *arguments, const char *directory,
+                                  struct buf *error)
+{
+    json_t *settings cleanup(json_release) = settings_of(&arguments->plan);
+    const struct series_options series = {
+        .outages = arguments->outages,
+        .outage_count = arguments->outage_count,
+        .repeat = (uint32_t)arguments->repeat,
+        .jobs = (uint32_t)arguments->jobs,
+        .seed = arguments->plan.seed,
+        .write_scenario = write_scenario,
+        .context = &arguments->plan,
+        .settings = settings,
+        .run_ns = drill_length_ns(&arguments->plan,
+                                  outage_of(arguments->outages[arguments->outage_count - 1])),
+        .directory = directory,
+        .publish = arguments->publish,
+        .quiet = arguments->quiet,
+        .json = arguments->json};
+    return series_run(&series, error);
+}
+
+static enum outcome_exit play(struct arguments *arguments, struct scenario *scenario,
                               struct bytes written, struct buf *error)
 {
+    if (arguments->plan.outages != NULL && !run_check_tables(scenario, error))
+        return OUTCOME_HARNESS;
     char *directory cleanup(text_release) =
         arguments->out != NULL ? xstrdup(arguments->out) : run_retention_add("drill", error);
     if (directory == NULL)
         return OUTCOME_HARNESS;
+    if (arguments->plan.outages != NULL)
+        return play_all(arguments, directory, error);
     char *file cleanup(text_release) = text_new("%s/scenario.yaml", directory);
     const struct run_options run = {.scenario = scenario,
                                     .file = file,
@@ -361,31 +536,41 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
     struct config config cleanup(config_deinit);
     struct scenario scenario cleanup(scenario_deinit);
     struct buf written cleanup(buf_deinit) = {0};
+    struct drill_plan *plan = &arguments->plan;
     uint16_t lost;
     config_init(&config);
-    config.only_regions = arguments->cluster_file == NULL;
+    config.only_regions = arguments->cluster_file == NULL && plan->outages == NULL;
     scenario_init(&scenario);
     if (!publish_prepare(&arguments->publish) || !read_settings(arguments, &config, error) ||
         !apply_options(arguments, &config, error) ||
-        !find_lost(arguments->plan.region, &config, &lost, error))
+        !find_lost(plan->region, &config, &lost, error))
         return OUTCOME_HARNESS;
-    arguments->plan.of_home = may_be_home(&config, lost);
-    if (!arguments->plan.of_home && config.service.settings.regions == 0) {
+    plan->of_home = may_be_home(&config, lost);
+    if (!plan->of_home && json_object_size(config.homes) > 0 &&
+        config.service.settings.regions == 0) {
         buf_printf(error,
                    "unknown: no rule gives an item its home in %s; see `tidemark home --help`",
                    region_id_name(lost));
         return OUTCOME_UNKNOWN;
     }
-    if (!check_limits(&arguments->plan, &config, error))
+    if (!check_thresholds(plan, &config, error))
         return OUTCOME_HARNESS;
-    arguments->plan.omission = (struct config_omission){omitted_keys(arguments, &config),
-                                                        "--cluster FILE takes such keys too"};
-    drill_write_scenario(&arguments->plan, &config, &written);
+    const struct config_omission omission = {omitted_keys(arguments, &config),
+                                             "--cluster FILE takes such keys too"};
+    plan->parts = config_to_scenario(&config, omission, plan->file);
+    json_each_member(table, set, json_object_get(plan->parts, "homes"))
+        if (plan->mode != NULL)
+            json_object_set_new(set, "mode", json_string(plan->mode));
+    write_scenario(plan, arguments->outages[0], plan->seed, &written);
     if (!scenario_read(&scenario, "the drill's scenario", buf_view(&written), error))
         return OUTCOME_HARNESS;
     if (!arguments->print) {
-        note_short_after(&arguments->plan, &config, lost);
+        note_short_after(plan, &config, lost);
         return play(arguments, &scenario, buf_view(&written), error);
+    }
+    for (uint32_t i = 1; i < arguments->outage_count; i++) {
+        buf_append_text(&written, "---\n");
+        write_scenario(plan, arguments->outages[i], plan->seed, &written);
     }
     command_print_text(&written);
     return OUTCOME_PASS;
@@ -399,6 +584,8 @@ int drill_command(int argc, char **argv)
     int code = read_arguments(argc, argv, &arguments, &error) ? (int)drill(&arguments, &error)
                                                               : EXIT_USAGE;
     terminal_print_lines(buf_view(&error));
+    free(arguments.plan.outages);
+    json_decref(arguments.plan.parts);
     json_decref(arguments.plan.program);
     json_decref(arguments.plan.tables);
     json_decref(arguments.thresholds);

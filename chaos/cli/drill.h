@@ -2,24 +2,42 @@
 #ifndef CLI_DRILL_H
 #define CLI_DRILL_H
 
-/* `tidemark drill` takes a home Region away from a program. It writes a scenario and runs it as
- * `tidemark chaos run` does. */
+/* `tidemark drill` takes a Region away from a program. It writes a scenario for each outage, and
+ * runs it as `tidemark chaos run` does. */
 
 #include "chaos/cli/thresholds.h"
 #include "chaos/cluster/config/config_scenario.h"
+#include "chaos/run/compare/series.h"
+
+enum drill_move { DRILL_MAY_STAY, DRILL_MUST_MOVE, DRILL_STRONG_MUST_MOVE };
+
+/* Faults are JSON, without their Region. */
+struct drill_outage {
+    struct row_outage row;
+    enum drill_move move;
+    const char *fault;
+    const char *earlier_fault; /* begins ten seconds before; may be NULL */
+    bool lags;                 /* replication from and to the Region does, meanwhile */
+};
+
+enum { DRILL_CRASH, DRILL_DESTROYED, DRILL_OUTAGE_COUNT = 8 };
+extern const struct drill_outage drill_outages[DRILL_OUTAGE_COUNT];
 
 /* Times are checked texts, such as "5s". */
 struct drill_plan {
     const char *file; /* of the settings; may be NULL */
-    struct config_omission omission;
+    json_t *parts;    /* of config_to_scenario */
+    char *outages;    /* NULL: the drill is a single run */
     const char *region;
     const char *mode;  /* of all tables; NULL: each keeps its own */
     const char *units; /* of `workload.units`; may be NULL */
     bool disk;
-    bool no_failover;           /* of any table */
-    json_t *no_failover_tables; /* may be NULL */
-    json_t *only_tables;        /* of `workload.tables`; may be NULL */
-    bool of_home;               /* a rule makes the Region a home; else there is a service */
+    bool no_failover;                  /* of any table */
+    json_t *no_failover_tables;        /* may be NULL */
+    json_t *only_tables;               /* of `workload.tables`; may be NULL */
+    bool of_home;                      /* a rule makes the Region a home */
+    bool has_strong;                   /* a strong table must leave the Region */
+    const char *check, *check_timeout; /* may be NULL */
     const char *before, *down, *after;
     uint64_t seed;
     struct thresholds thresholds;
@@ -29,7 +47,14 @@ struct drill_plan {
 };
 
 /* drill_scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
-void drill_write_scenario(const struct drill_plan *plan, const struct config *config,
-                          struct buf *to);
+void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
+                          uint64_t seed, struct buf *to);
+/* Returns the length of that scenario's phases, without the wait for the program. */
+uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage);
+
+/* drill_tables.c fits the plan and the settings to the tables of the files. With `takes_regions`,
+ * the cluster gets their Regions. */
+bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config,
+                      struct buf *error);
 
 #endif

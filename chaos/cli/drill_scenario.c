@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The scenario of a drill, from its options and the settings of a cluster. */
+/* Lists the outages of a drill, and writes the scenario of each from the drill's options. */
 
 #include "chaos/cli/drill.h"
 
@@ -7,9 +7,46 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/scenario/metric.h"
+#include "chaos/base/text/value.h"
+#include "chaos/scenario/engine.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+
+enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120 };
+
+#define FAULT(...) "{\"at\": \"0s\", " #__VA_ARGS__ "}"
+#define KILL FAULT("do" : "process.kill")
+#define LAG FAULT("do" : "replication.lag", "delay" : "30s")
+#define FEWER_RETRIES "Lower the SDK's retries, and turn to another Region when a call fails."
+#define TIMEOUTS                                                                                   \
+    "Give each client short connect and read timeouts, and then turn to another Region."
+
+// clang-format off
+const struct drill_outage drill_outages[DRILL_OUTAGE_COUNT] = {
+    {{"crash", "the Region dies, and later restarts", FEWER_RETRIES, .judges_rpo = true,
+      .fails_connects = true},
+     DRILL_MUST_MOVE, .fault = KILL},
+    {{"destroyed", "the Region dies, and loses its data", FEWER_RETRIES, .judges_rpo = true,
+      .fails_connects = true},
+     DRILL_MUST_MOVE, .fault = FAULT("do": "disk.wipe")},
+    {{"hang", "clients' packets are dropped", TIMEOUTS, .fails_connects = true},
+     DRILL_MUST_MOVE, .fault = FAULT("do": "client.block", "how": "blackhole")},
+    {{"dns", "lookups fail, and replication lags", FEWER_RETRIES, .fails_connects = true},
+     DRILL_MUST_MOVE, FAULT("do": "dns.fail"), .lags = true},
+    {{"errors", "55 % of requests get a 500",
+      .remedy = "Shorten the pauses between retries, or turn to another Region after a few."},
+     DRILL_MAY_STAY,
+     .fault = FAULT("do": "api.error", "percent": 55, "applied": true, "alternate": true)},
+    {{"slow", "responses take 3 s", .remedy = TIMEOUTS},
+     DRILL_MAY_STAY, .fault = FAULT("do": "api.delay", "delay": "3s")},
+    {{"isolated", "only replication stops", .remedy = TIMEOUTS},
+     DRILL_STRONG_MUST_MOVE, .fault = FAULT("do": "replication.pause")},
+    {{"lagging", "10 s of backlog, then a crash", FEWER_RETRIES, .fails_connects = true},
+     DRILL_MUST_MOVE, KILL, .earlier_fault = LAG},
+};
+// clang-format on
+
+/* ---- Thresholds ---- */
 
 /* Returns the comparison of a measurement's option, or a list of several. Without the option, it
  * returns `otherwise`, which may be NULL. */
@@ -27,87 +64,152 @@ static json_t *given(const struct drill_plan *plan, enum scenario_metric metric,
 
 /* A home always has a threshold on `takeover`, and a service one on `user_outage`. They are unknown
  * if the program did not try during the outage, and such a drill must not pass. */
-static json_t *limits_of(const struct drill_plan *plan, const struct config *config)
+static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_outage *outage)
 {
-    bool has_rules = json_object_size(config->homes) > 0,
-         has_service = config->service.settings.regions != 0;
+    bool has_rules = json_object_get(plan->parts, "homes") != NULL;
+    bool has_service = json_object_get(plan->parts, "service") != NULL;
+    bool moves = outage->move == DRILL_MUST_MOVE, rpo = outage->row.judges_rpo;
+    bool disk = outage == &drill_outages[DRILL_DESTROYED];
     const struct {
         enum scenario_metric metric;
-        json_t *limit;
+        bool applies;
+        json_t *threshold;
     } rows[] = {
-        {METRIC_ROUTED, plan->routed ? json_true() : NULL},
-        {METRIC_STRAYS, has_rules ? given(plan, METRIC_STRAYS, "<=0") : NULL},
-        {METRIC_TAKEOVER, given(plan, METRIC_TAKEOVER, plan->of_home ? ">=0s" : NULL)},
-        {METRIC_USER_OUTAGE, given(plan, METRIC_USER_OUTAGE, has_service ? ">=0s" : NULL)},
-        {METRIC_BOTH_WROTE, given(plan, METRIC_BOTH_WROTE, NULL)},
-        {METRIC_FAILBACK, given(plan, METRIC_FAILBACK, NULL)},
-        {METRIC_FAILOVER, given(plan, METRIC_FAILOVER, NULL)},
-        {METRIC_ERROR_SPAN, given(plan, METRIC_ERROR_SPAN, NULL)},
-        {METRIC_UNRETRIED, given(plan, METRIC_UNRETRIED, NULL)},
+        {METRIC_ROUTED, plan->routed, json_true()},
+        {METRIC_STRAYS, has_rules, given(plan, METRIC_STRAYS, "<=0")},
+        {METRIC_TAKEOVER, moves && plan->of_home, given(plan, METRIC_TAKEOVER, ">=0s")},
+        {METRIC_USER_OUTAGE, has_service, given(plan, METRIC_USER_OUTAGE, ">=0s")},
+        {METRIC_BOTH_WROTE, true, given(plan, METRIC_BOTH_WROTE, NULL)},
+        {METRIC_FAILBACK, moves, given(plan, METRIC_FAILBACK, NULL)},
+        {METRIC_FAILOVER, true, given(plan, METRIC_FAILOVER, NULL)},
+        {METRIC_ERROR_SPAN, true, given(plan, METRIC_ERROR_SPAN, NULL)},
+        {METRIC_UNRETRIED, true, given(plan, METRIC_UNRETRIED, NULL)},
         /* A Region that keeps its disk loses nothing in the end, so judge the outage itself. */
-        {plan->disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT,
-         given(plan, METRIC_RPO_COUNT, NULL)},
-        {plan->disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, given(plan, METRIC_RPO_TIME, NULL)},
-        {METRIC_AT_RISK_COUNT, given(plan, METRIC_AT_RISK_COUNT, NULL)},
-        {METRIC_AT_RISK_TIME, given(plan, METRIC_AT_RISK_TIME, NULL)},
-        {METRIC_MISSING, given(plan, METRIC_MISSING, NULL)},
+        {disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT, rpo, given(plan, METRIC_RPO_COUNT, NULL)},
+        {disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, rpo, given(plan, METRIC_RPO_TIME, NULL)},
+        {METRIC_AT_RISK_COUNT, rpo, given(plan, METRIC_AT_RISK_COUNT, NULL)},
+        {METRIC_AT_RISK_TIME, rpo, given(plan, METRIC_AT_RISK_TIME, NULL)},
+        {METRIC_MISSING, true, given(plan, METRIC_MISSING, NULL)},
     };
-    json_t *limits = json_object();
+    json_t *thresholds = json_object();
     for (size_t i = 0; i < array_len(rows); i++) {
         const struct metric_info *info = scenario_metric_info(rows[i].metric);
-        json_t *limit cleanup(json_decrefp) = rows[i].limit;
+        json_t *threshold cleanup(json_decrefp) = rows[i].threshold;
         json_t *by_table cleanup(json_decrefp) = json_object();
-        if (limit == NULL)
+        if (threshold == NULL || !rows[i].applies)
             continue;
         json_each(table, plan->tables)
-            json_object_set(by_table, json_string_value(table), limit);
-        json_object_set(limits, info->name,
-                        info->by_table && plan->tables != NULL ? by_table : limit);
+            json_object_set(by_table, json_string_value(table), threshold);
+        json_object_set(thresholds, info->name,
+                        info->by_table && plan->tables != NULL ? by_table : threshold);
     }
-    if (!plan->no_failover) /* of all tables, also with --judge */
-        json_object_set_new(limits, scenario_metric_name(METRIC_FAILED_OVER), json_true());
-    return limits;
+    /* These are of all tables, also with --judge. */
+    if (!plan->no_failover &&
+        (moves || (outage->move == DRILL_STRONG_MUST_MOVE && plan->has_strong)))
+        json_object_set_new(thresholds, scenario_metric_name(METRIC_FAILED_OVER), json_true());
+    if (plan->outages != NULL)
+        json_object_set_new(thresholds, scenario_metric_name(METRIC_SURVIVED), json_true());
+    return thresholds;
 }
 
-/* Takes the value. */
+/* ---- Phases ---- */
+
+static uint64_t ns_of(const char *time)
+{
+    uint64_t ns;
+    check(value_time(bytes_text(time), &ns));
+    return ns;
+}
+
+uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    return ns_of(plan->before) + ns_of(plan->down) + ns_of(plan->after) +
+           (outage->earlier_fault != NULL ? EARLIER_S * ENGINE_SECOND_NS : 0);
+}
+
+static json_t *start_of(const struct drill_plan *plan)
+{
+    json_t *until = plan->of_home ? json_pack("{s:[s]}", "homes_written", plan->region)
+                    : json_object_get(plan->parts, "service") != NULL
+                        ? json_pack("{s:b}", "served", true)
+                        : json_pack("{s:i, s:[s]}", "writes", 1, "regions", plan->region);
+    json_object_set_new(until, "timeout", json_string("60s"));
+    return json_pack("{s:s, s:o}", "name", "start", "until", until);
+}
+
+/* Delays the outage by up to a second, which is about the time between two shipments of a log.
+ * Steps of the golden ratio spread any number of seeds evenly over that second. */
+static json_t *before_of(const struct drill_plan *plan, uint64_t seed)
+{
+    uint64_t shift_ms = plan->outages != NULL ? (seed - 1) % 1000 * 618 % 1000 : 0;
+    return shift_ms == 0 ? json_string(plan->before)
+                         : json_sprintf("%" PRIu64 "ms", ns_of(plan->before) / 1000000 + shift_ms);
+}
+
+/* `to` may be NULL. */
+static json_t *fault_of(const char *text, const char *region, const char *to)
+{
+    json_t *fault = json_loads(text, 0, NULL);
+    check(json_object_update_new(fault, json_pack("{s:s, s:s*}", "region", region, "to", to)) == 0);
+    return fault;
+}
+
+static json_t *faults_of(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    json_t *faults = json_pack("[o]", fault_of(outage->fault, plan->region, NULL));
+    json_each(region, json_object_get(json_object_get(plan->parts, "cluster"), "regions")) {
+        const char *from = json_string_value(region);
+        if (outage->lags)
+            json_array_append_new(
+                faults, fault_of(LAG, from, strcmp(from, plan->region) != 0 ? plan->region : NULL));
+    }
+    return faults;
+}
+
+/* ---- The text ---- */
+
+/* Takes the value. NULL is left out. */
 static void put(const char *before, json_t *value, struct buf *to)
 {
+    if (value == NULL)
+        return;
     buf_append_text(to, before);
-    text_json_take(value, JSON_ENSURE_ASCII, to);
+    text_json_take(value, JSON_ENCODE_ANY | JSON_ENSURE_ASCII, to);
 }
 
-void drill_write_scenario(const struct drill_plan *plan, const struct config *config,
-                          struct buf *to)
+void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
+                          uint64_t seed, struct buf *to)
 {
     static const char next_phase[] = ",\n    ";
-    json_t *parts cleanup(json_release) = config_to_scenario(config, plan->omission, plan->file);
-    json_t *homes = json_object_get(parts, "homes");
-    json_each_member(table, set, homes)
-        if (plan->mode != NULL)
-            json_object_set_new(set, "mode", json_string(plan->mode));
-    buf_printf(to, "{\n  \"name\": \"drill\",\n  \"seed\": %" PRIu64, plan->seed);
-    put(",\n  \"cluster\": ", json_incref(json_object_get(parts, "cluster")), to);
-    if (config->service.settings.regions != 0)
-        put(",\n  \"service\": ", json_incref(config->service.mapping), to);
-    if (homes != NULL)
-        put(",\n  \"homes\": ", json_incref(homes), to);
+    uint64_t wall_s = drill_length_ns(plan, outage) / ENGINE_SECOND_NS + WALL_SPARE_S;
+    put("{\n  \"name\": ", json_string(plan->outages != NULL ? outage->row.name : "drill"), to);
+    put(",\n  \"about\": ", json_string(plan->outages != NULL ? outage->row.about : NULL), to);
+    buf_printf(to, ",\n  \"seed\": %" PRIu64, seed);
+    put(",\n  \"cluster\": ", json_incref(json_object_get(plan->parts, "cluster")), to);
+    put(",\n  \"service\": ", json_incref(json_object_get(plan->parts, "service")), to);
+    put(",\n  \"homes\": ", json_incref(json_object_get(plan->parts, "homes")), to);
     put(",\n  \"workload\": ",
         json_pack("{s:O, s:s*, s:O*, s:O*}", "exec", plan->program, "units", plan->units,
                   "no_failover", plan->no_failover_tables, "tables", plan->only_tables),
         to);
-    put(",\n  \"phases\": [\n    ",
-        json_pack("{s:s, s:{s:o, s:s}}", "name", "start", "until",
-                  plan->of_home ? "homes_written" : "served",
-                  plan->of_home ? json_pack("[s]", plan->region) : json_true(), "timeout", "60s"),
-        to);
-    put(next_phase, json_pack("{s:s, s:s}", "name", "before", "for", plan->before), to);
+    put(",\n  \"phases\": [\n    ", start_of(plan), to);
+    put(next_phase, json_pack("{s:s, s:o}", "name", "before", "for", before_of(plan, seed)), to);
+    if (outage->earlier_fault != NULL)
+        put(next_phase,
+            json_pack("{s:s, s:o, s:[o]}", "name", "degraded", "for",
+                      json_sprintf("%ds", EARLIER_S), "faults",
+                      fault_of(outage->earlier_fault, plan->region, NULL)),
+            to);
     put(next_phase,
-        json_pack("{s:s, s:s, s:[{s:s, s:s, s:s}]}", "name", "loss", "for", plan->down, "faults",
-                  "at", "0s", "do", plan->disk ? "disk.wipe" : "process.kill", "region",
-                  plan->region),
+        json_pack("{s:s, s:s, s:o}", "name", "loss", "for", plan->down, "faults",
+                  faults_of(plan, outage)),
         to);
     put(next_phase,
         json_pack("{s:s, s:s, s:s}", "name", "after", "do", "heal-all", "for", plan->after), to);
-    put("\n  ],\n  \"expect\": ", limits_of(plan, config), to);
+    put("\n  ],\n  \"expect\": ", thresholds_of(plan, outage), to);
+    put(",\n  \"check\": ", json_string(plan->check), to);
+    put(",\n  \"check_timeout\": ", json_string(plan->check_timeout), to);
+    if (plan->outages != NULL && wall_s > WALL_DEFAULT_S)
+        buf_printf(to, ",\n  \"budgets\": {\"wall\": \"%" PRIu64 "s\"}", wall_s);
     buf_append_text(to, "\n}\n");
 }

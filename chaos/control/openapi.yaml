@@ -3892,6 +3892,60 @@ components:
           additionalProperties: {type: integer}
           description: The number of runs with each Result.
 
+    Comparison:
+      description: The output of `drill --outages` and of `compare` with `--json`, and a drill's `outages.json`.
+      type: object
+      required: [version, title, rows, remarks]
+      properties:
+        version: {type: integer, description: "The version of this format, now 1."}
+        title: {type: string, description: The heading.}
+        date: {type: string, description: When the drill ended.}
+        settings: {type: object, additionalProperties: {type: string}, description: The drill's options.}
+        exit_code: {type: integer, description: The drill's exit code. `compare` has no verdict.}
+        conclusion: {type: string, description: "The drill's Result, or `warning` for a pass with a warning."}
+        verdict: {type: string, description: The verdict in words.}
+        rows: {type: array, items: {$ref: "#/components/schemas/ComparisonRow"}, description: The table.}
+        footnote: {type: string, description: The line below the table.}
+        findings:
+          type: array
+          items: {$ref: "#/components/schemas/ComparisonRow"}
+          description: The reasons of the rows that did not pass, gravest first. Equal ones are joined.
+        remarks:
+          type: array
+          items: {type: object, additionalProperties: {type: string}}
+          description: The thresholds, assumptions and warnings, each with `label`, `text` and `tone`.
+        differences:
+          type: object
+          additionalProperties: {type: array, items: {type: [string, "null"]}}
+          description: Of `compare`, each setting that differs, with its value for each folder.
+    ComparisonRow:
+      description: One run. An outage that was not run has the exit code 3, and no figures.
+      type: object
+      required: [name]
+      properties:
+        name: {type: string, description: The outage or the scenario.}
+        about: {type: string, description: What happens in it.}
+        cells: {type: object, additionalProperties: {type: string}, description: The texts of the table.}
+        folder: {type: string, description: The run's folder.}
+        run: {type: string, description: The name of that folder within the drill's.}
+        seconds: {type: number, description: The length of the run.}
+        figures: {type: object, additionalProperties: true, description: As in the run's `figures.json`.}
+        bounds: {type: object, additionalProperties: true, description: As in the run's `figures.json`.}
+        write_p50: {type: [number, "null"], description: "The median latency of writes in the worst Region, in s."}
+        write_p99: {type: [number, "null"], description: Its 99th percentile. Only `compare` has these two.}
+        assumed: {type: string, description: The round trips and the lag.}
+        began: {type: boolean, description: Whether the run got as far as its outage.}
+        exit_code: {type: integer, description: The run's exit code.}
+        conclusion: {type: string, description: "The run's Result, or `warning` for a pass with a warning."}
+        warnings: {type: array, items: {type: string}, description: "What was damaged, or was not tested."}
+        reason: {type: string, description: Why it did not pass.}
+        advice: {type: [string, "null"], description: What to do about that.}
+        output: {type: array, items: {type: string}, description: The last lines of the program or the check.}
+        command: {type: [string, "null"], description: The command that repeats this run.}
+        runs:
+          type: array
+          items: {type: object, additionalProperties: true}
+          description: With `--repeat`, the row of each finished run. This row is the worst of them.
     MergeOutput:
       description: The output of `tidemark merge --json`.
       type: object

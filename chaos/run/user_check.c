@@ -8,6 +8,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/verdict/journal/writer.h"
+#include "chaos/verdict/report/record/lines.h"
 #include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
@@ -61,8 +62,11 @@ static void finish(struct run *run, const char *failure)
     program_output_end(path, 0, &output);
     run->user_check.alive = false;
     run->evidence.user_check.ended = failure == NULL;
-    if (output.len > 0)
-        run->evidence.user_check.output = bytes_copy_text(&run->evidence.arena, buf_view(&output));
+    struct bytes kept = buf_view(&output); /* cleaning may have made it longer */
+    while (kept.len > LINE_TEXT_MAX || (kept.len > 0 && (*kept.at & 0xc0) == 0x80))
+        kept = bytes_make(kept.at + 1, kept.len - 1);
+    if (kept.len > 0)
+        run->evidence.user_check.output = bytes_copy_text(&run->evidence.arena, kept);
     if (failure != NULL)
         run_fail(run, "your check %s", failure);
     else

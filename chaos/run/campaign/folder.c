@@ -218,7 +218,7 @@ static void fill_junit(const void *context, FILE *to)
 }
 
 /* The path from one directory to another; NULL: one of them is gone. */
-static const char *path_between(struct arena *arena, const char *from, const char *to)
+const char *folder_path_between(struct arena *arena, const char *from, const char *to)
 {
     struct buf path cleanup(buf_deinit) = {0};
     char *start cleanup(text_release) = realpath(from, NULL);
@@ -245,7 +245,8 @@ static void fill_page(const void *context, FILE *to)
     for (uint32_t i = 0; i < campaign->failure_count; i++) {
         struct campaign_failure *failure = &campaign->failures[i];
         if (failure->folder != NULL)
-            failure->link = path_between(&campaign->arena, writing->directory, failure->folder);
+            failure->link =
+                folder_path_between(&campaign->arena, writing->directory, failure->folder);
     }
     present_page(campaign, &text);
     fwrite(text.at, 1, text.len, to);

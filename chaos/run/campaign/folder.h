@@ -26,6 +26,9 @@ typedef void folder_filler(const void *context, FILE *to);
 bool folder_write_file(const char *directory, const char *name, folder_filler *fill,
                        const void *context, struct buf *error);
 
+/* Returns the relative path from one folder to another. NULL: one of them does not exist. */
+const char *folder_path_between(struct arena *arena, const char *from, const char *to);
+
 /* Adds every share-*.ndjson below the directory. False: there is none, or the
  * directory can't be read; error says which. */
 bool folder_read(struct campaign *campaign, const char *directory, struct buf *error);

@@ -41,4 +41,7 @@ void present_figure(const struct campaign *campaign, enum share_figure figure, s
 /* present_chart.c: the histogram of one figure. */
 void present_chart(struct page *page, const struct campaign *campaign, enum share_figure figure);
 
+/* Appends the URL of the page of the run in this relative folder. */
+void present_page_url(const char *folder, struct buf *to);
+
 #endif

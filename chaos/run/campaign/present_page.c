@@ -52,17 +52,24 @@ static void put_distributions(struct page *page, const struct campaign *campaign
 }
 
 /* Each part of the path is encoded, so a folder's name stays a name. */
+void present_page_url(const char *folder, struct buf *to)
+{
+    char *path cleanup(text_release) = xstrdup(folder);
+    buf_append_text(to, "./");
+    for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
+        text_percent_encode(part, to);
+        buf_append_u8(to, '/');
+    }
+    buf_append_text(to, REPORT_PAGE_NAME);
+}
+
 static void put_link(struct page *page, const char *link)
 {
+    struct buf url cleanup(buf_deinit) = {0};
     if (link == NULL)
         return;
-    char *path cleanup(text_release) = xstrdup(link);
-    struct buf folder cleanup(buf_deinit) = {0};
-    for (char *rest = path, *part; (part = strsep(&rest, "/")) != NULL;) {
-        text_percent_encode(part, &folder);
-        buf_append_u8(&folder, '/');
-    }
-    page_put(page, " <a href=\"./%s" REPORT_PAGE_NAME "\">Report</a>", buf_text(&folder));
+    present_page_url(link, &url);
+    page_put(page, " <a href=\"%s\">Report</a>", buf_text(&url));
 }
 
 static void put_command(struct page *page, const char *label, const char *command)

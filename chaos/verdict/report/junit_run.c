@@ -13,6 +13,7 @@
 #include "chaos/verdict/report/facts.h"
 #include "chaos/verdict/report/junit.h"
 #include "chaos/verdict/report/lost.h"
+#include "chaos/verdict/report/summary.h"
 #include "conflict/base/alloc.h"
 
 enum { MS_NS = 1000000 };
@@ -49,9 +50,10 @@ static void add_run(struct junit *junit, const struct outcome *outcome)
 }
 
 /* A phase that did not reach what it waits for is judged as slow. */
-static void add_phase(struct junit *junit, const struct evidence_phase *phase)
+static void add_phase(struct junit *junit, const struct outcome *outcome, uint32_t index)
 {
-    json_t *note cleanup(json_decrefp) = note_new(NOTE_PHASE_TIMED_OUT, phase->name);
+    const struct evidence_phase *phase = &outcome->evidence->phases[index];
+    json_t *note cleanup(json_decrefp) = summary_timeout_new(outcome, index);
     struct junit_case slow = {.kind = "phase",
                               .name = phase->name,
                               .ms = (phase->to_ns - phase->from_ns) / MS_NS,
@@ -72,6 +74,8 @@ static void add_check(struct junit *junit, const struct outcome *outcome,
     struct buf details cleanup(buf_deinit) = {0}, output cleanup(buf_deinit) = {0};
     if (verdict->kind == VERDICT_WRONG) {
         buf_append_bytes(&details, buf_view(&check->verdict.text));
+        if (check->checker == CHECKER_USER && outcome->evidence->user_check.output != NULL)
+            buf_printf(&details, "\n%s", outcome->evidence->user_check.output);
         for (uint32_t i = 0; i < verdict->op_count; i++) {
             buf_append_u8(&details, '\n');
             facts_operation(outcome, verdict->ops[i], &details);
@@ -173,7 +177,7 @@ void report_junit(const struct outcome *outcome, const char *directory, struct b
         add_path(&junit, "lost", directory, REPORT_LOST_NAME);
     add_run(&junit, outcome);
     for (uint32_t i = 0; i < evidence->phase_count; i++)
-        add_phase(&junit, &evidence->phases[i]);
+        add_phase(&junit, outcome, i);
     for (uint32_t i = 0; i < outcome->check_count; i++)
         add_check(&junit, outcome, &outcome->checks[i]);
     for (uint32_t i = 0; i < outcome->expect_count; i++)

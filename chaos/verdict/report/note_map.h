@@ -573,9 +573,12 @@ NOTE(RUN_FAILED, VERDICT, "", "{why}")
 NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be injected<: {evidence}>")
 NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")
 NOTE(STOPPED, VERDICT, "", "stopped early: {why}")
-NOTE(PHASE_TIMED_OUT, VERDICT, "", "phase {phase} did not reach what it waits for in time")
-NOTE(PROGRAM_CRASHED, VERDICT, "", "the program crashed with exit code {exit_code}, at {moment}",
-     "Handle the error in its last lines, and retry in another Region.")
+NOTE(PHASE_TIMED_OUT, VERDICT, "", "{-phase}<phase {phase} ended{-scripted}><the outage never "
+     "began{-drill}>, because Tidemark waited in vain for {awaited}< in {regions}>",
+     "<Check that the program uses the Region of --lose, and read its output in exec.log.{-drill}>")
+NOTE(PROGRAM_CRASHED, VERDICT, "",
+     "the program crashed with exit code {exit_code}<, after the outage{-healed}>",
+     "Handle the error that ends its output (exec.log), and retry in another Region.")
 NOTE(PROGRAM_CUT_OFF, VERDICT, "",
      "the program still ran when the phases were over, so Tidemark ended it",
      "Give the last phase a longer `for`.")
@@ -592,6 +595,10 @@ PHRASE(REQUEST_HUNG, REQUEST " hanging in {region}" WORK)
 #undef WORK
 PHRASE(STOP_BEGAN, "the start of {verb}< in {region}>")
 PHRASE(STOP_ENDED, "the end of {verb}< in {region}>")
+PHRASE(AWAITED_WRITES, "{count} acknowledged write[|s]")
+PHRASE(AWAITED_USER, "a good response to a user of the service")
+PHRASE(AWAITED_HOME, "a write of an item whose home is")
+PHRASE(AWAITED_REPLICAS, "the replicas to agree")
 PHRASE(AT_LEAST, "at least")
 PHRASE(AT_MOST, "at most")
 PHRASE(ITEM, "{key} of table {table}< (and {more} more item[|s])>")

@@ -39,5 +39,8 @@ struct phrase overview_date(uint64_t wall_ms);
 
 /* overview_markdown.c writes GitHub's dialect. */
 void overview_markdown(const struct overview *overview, struct buf *to);
+/* Appends a text, escaped and on one line, between two pieces of markup. */
+void overview_markdown_text(const char *before, struct bytes text, const char *after,
+                            struct buf *to);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes an overview as Markdown. Each text passes put_text, so that a user's title, name or key
- * makes no link, markup or table cell. */
+/* Writes an overview as Markdown. Each text passes overview_markdown_text, so that a user's title,
+ * name or key makes no link, markup or table cell. */
 
 #include <ctype.h>
 
@@ -13,7 +13,8 @@ enum { TEXT_MAX = 1000 }; /* bytes */
 
 /* Escapes the text, on one line. GitHub finds @name and #12 even behind a backslash, so an empty
  * comment splits them. */
-static void put_text(const char *before, struct bytes text, const char *after, struct buf *to)
+void overview_markdown_text(const char *before, struct bytes text, const char *after,
+                            struct buf *to)
 {
     struct buf line cleanup(buf_deinit) = {0};
     text_line(text, TEXT_MAX, &line);
@@ -44,8 +45,8 @@ static void put_list(const char *heading, const json_t *lines, struct buf *to)
         const struct bytes label = bytes_text(json_get_text(line, "label"));
         if (line_at == OVERVIEW_ROWS_MAX)
             break;
-        put_text("- ", label, label.len > 0 ? ": " : "", to);
-        put_text("", bytes_text(json_get_text(line, "text")), "\n", to);
+        overview_markdown_text("- ", label, label.len > 0 ? ": " : "", to);
+        overview_markdown_text("", bytes_text(json_get_text(line, "text")), "\n", to);
     }
     put_rest(lines, to);
 }
@@ -60,8 +61,8 @@ static void put_table(const struct overview *overview, struct buf *to)
     json_each(row, overview->rows)
         json_each(cell, json_object_get(row, "cells"))
             if (row_at < OVERVIEW_ROWS_MAX)
-                put_text(cell_at == 0 ? "\n| " : " ", bytes_text(json_string_value(cell)), " |",
-                         to);
+                overview_markdown_text(cell_at == 0 ? "\n| " : " ",
+                                       bytes_text(json_string_value(cell)), " |", to);
     buf_append_u8(to, '\n');
     put_rest(overview->rows, to);
 }
@@ -69,14 +70,14 @@ static void put_table(const struct overview *overview, struct buf *to)
 void overview_markdown(const struct overview *overview, struct buf *to)
 {
     json_t *warnings cleanup(json_decrefp) = note_select(overview->details, "tone", "warning");
-    put_text("## ", bytes_text(overview->title), "\n\n", to);
+    overview_markdown_text("## ", bytes_text(overview->title), "\n\n", to);
     buf_printf(to, "%s\n\n**%s**", overview->origin.text, overview->verdict.word);
-    put_text(": ", buf_view(&overview->reason), "\n", to);
+    overview_markdown_text(": ", buf_view(&overview->reason), "\n", to);
     if (json_array_size(overview->rows) > 0)
         put_table(overview, to);
     put_list("Overall", overview->headline, to);
     if (overview->assumed != NULL)
-        put_text("\n**Assumed**: ", bytes_text(overview->assumed), "\n", to);
+        overview_markdown_text("\n**Assumed**: ", bytes_text(overview->assumed), "\n", to);
     put_list("Remarks", overview->remarks, to);
     put_list(overview->events_heading.text, overview->events, to);
     put_list("Thresholds", overview->targets, to);

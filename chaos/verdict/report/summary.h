@@ -49,6 +49,8 @@ void summary_homes(struct summary *summary);
 void summary_links(struct summary *summary);
 /* It comes last, because it looks for caveats among the notes. */
 void summary_verdict(struct summary *summary);
+/* Makes the note of a phase that waited in vain. NULL: this one did not. */
+json_t *summary_timeout_new(const struct outcome *outcome, uint32_t phase);
 
 /* summary_doubts.c: says why a figure is a range or unknown, and what to do. */
 void summary_explain(struct summary *summary, const struct scenario_expect *ask);

@@ -224,6 +224,22 @@ static void add_failure(struct summary *summary)
              scenario_verb_info(dud->verb)->name, buf_text(&target), dud->evidence);
 }
 
+json_t *summary_timeout_new(const struct outcome *outcome, uint32_t phase)
+{
+    const struct evidence *evidence = outcome->evidence;
+    const struct scenario_until until = judge_awaited(outcome, phase);
+    if (!evidence->phases[phase].timed_out)
+        return NULL;
+    return note_new(NOTE_PHASE_TIMED_OUT, evidence->phases[phase].name, !evidence->of_options,
+                    evidence->of_options,
+                    until.writes != 0
+                        ? note_new(NOTE_AWAITED_WRITES, until.writes)
+                        : note_new(until.served               ? NOTE_AWAITED_USER
+                                   : until.homes_written != 0 ? NOTE_AWAITED_HOME
+                                                              : NOTE_AWAITED_REPLICAS),
+                    facts_regions_json(outcome, until.regions | until.homes_written));
+}
+
 /* The gravest reason comes first. */
 void summary_verdict(struct summary *summary)
 {
@@ -245,7 +261,7 @@ void summary_verdict(struct summary *summary)
     if (evidence->crashed_ns != 0 && outcome->exit == OUTCOME_WRONG &&
         judge_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_PROGRAM_CRASHED, (uint32_t)evidence->exit_code,
-                 summary_moment(outcome, evidence->crashed_ns).text);
+                 evidence->healed_ns != 0 && evidence->healed_ns < evidence->crashed_ns);
     const struct outcome_check *wrong = judge_disagreement(outcome);
     add_check(summary, wrong != NULL ? wrong : judge_first_check(outcome, VERDICT_WRONG));
     if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN) {
@@ -264,8 +280,7 @@ void summary_verdict(struct summary *summary)
     note_add(summary, NOTE_LIMITS_BROKEN, counts[OUTCOME_WRONG] + counts[OUTCOME_SLOW]);
     note_add(summary, NOTE_STOPPED, evidence->stopped);
     for (uint32_t i = 0; i < evidence->phase_count; i++)
-        note_add(summary, NOTE_PHASE_TIMED_OUT,
-                 evidence->phases[i].timed_out ? evidence->phases[i].name : NULL);
+        summary_take(summary, NOTE_PHASE_TIMED_OUT, summary_timeout_new(outcome, i));
     if (passes)
         add_pass(summary, first, counts[OUTCOME_PASS]);
     json_each(note, summary->notes)

@@ -1,0 +1,103 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads from a drill's table files which Regions it needs, and which tables are strong. */
+
+#include "chaos/cli/drill.h"
+
+#include "chaos/base/os/terminal.h"
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+
+static bool is_listed(const uint16_t *regions, uint32_t count, uint16_t region)
+{
+    while (count > 0 && regions[count - 1] != region)
+        count--;
+    return count > 0;
+}
+
+static bool has_replica(const struct table_plan *table, uint16_t region)
+{
+    for (uint32_t i = 0; i < table->replica_count; i++)
+        if (table->replicas[i].region == region)
+            return true;
+    return false;
+}
+
+/* Puts the lost Region first, because that one is the program's AWS_REGION. */
+static bool take_regions(const struct table_plans *plans, uint16_t lost, struct config *config,
+                         struct buf *error)
+{
+    bool found = false;
+    config->regions[0] = lost;
+    config->region_count = 1;
+    for (const struct table_plan *table = plans->first; table != NULL; table = table->next) {
+        found |= has_replica(table, lost);
+        for (uint32_t i = 0; i < table->replica_count; i++)
+            if (!is_listed(config->regions, config->region_count, table->replicas[i].region))
+                config->regions[config->region_count++] = table->replicas[i].region;
+    }
+    return (found && config->region_count > 1) ||
+           text_fail(error,
+                     "no table of these files has a replica %s %s: add one, or name the cluster's "
+                     "Regions with --regions",
+                     found ? "outside" : "in", region_id_name(lost));
+}
+
+static void add_witnesses(const struct table_plans *plans, struct config *config)
+{
+    for (const struct table_plan *table = plans->first; table != NULL; table = table->next)
+        if (table->witness != REGION_ID_NONE &&
+            !is_listed(config->regions, config->region_count, table->witness) &&
+            !is_listed(config->witnesses, config->witness_count, table->witness))
+            config->witnesses[config->witness_count++] = table->witness;
+}
+
+static bool is_named(const json_t *names, const char *table)
+{
+    json_each(name, names)
+        if (strcmp(json_string_value(name), table) == 0)
+            return true;
+    return false;
+}
+
+/* Drops the home rules of strong tables, because the drill would wait in vain for their writes. */
+static void note_strong(const struct table_plans *plans, uint16_t lost, struct drill_plan *plan,
+                        struct config *config)
+{
+    for (const struct table_plan *table = plans->first; table != NULL; table = table->next) {
+        plan->has_strong |= table->strong && has_replica(table, lost) &&
+                            !is_named(plan->no_failover_tables, table->name) &&
+                            (plan->only_tables == NULL || is_named(plan->only_tables, table->name));
+        if (table->strong && json_object_del(config->homes, table->name) == 0)
+            fprintf(stderr, "note: table %s is strong, so its home rules are left out\n",
+                    table->name);
+    }
+}
+
+bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config,
+                      struct buf *error)
+{
+    struct table_plans plans cleanup(plans_deinit);
+    struct buf later cleanup(buf_deinit) = {0}; /* a single run reports mistakes itself */
+    uint16_t lost =
+        plan->region != NULL ? region_id_find(bytes_text(plan->region)) : config->regions[0];
+    plans_init(&plans, takes_regions && lost != REGION_ID_NONE ? lost : config->regions[0],
+               &config->accounts);
+    const struct table_sources sources = {.tables = config->sources.tables,
+                                          .parameters = config->sources.parameters};
+    if (!sources_read(&sources, &plans, plan->outages != NULL ? error : &later))
+        return plan->outages == NULL;
+    takes_regions &= plans.first != NULL;
+    if (takes_regions && (plan->region == NULL || lost == REGION_ID_NONE))
+        lost = plans.first->replicas[0].region;
+    if (plan->region == NULL)
+        plan->region = region_id_name(lost);
+    if (takes_regions && !take_regions(&plans, lost, config, error))
+        return false;
+    note_strong(&plans, lost, plan, config);
+    if (plan->outages != NULL) {
+        add_witnesses(&plans, config);
+        terminal_print_lines(plans_summarize_notes(&plans));
+    }
+    return true;
+}

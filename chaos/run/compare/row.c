@@ -1,0 +1,446 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Makes one row of a saved run: its figures, and for a drill the reason why it did not pass. The
+ * sentences come from the run's own notes, so a row and its page agree. */
+
+#include "chaos/run/compare/comparison.h"
+
+#include <ctype.h>
+
+#include "chaos/base/os/program_supervisor.h"
+#include "chaos/base/text/document.h"
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/run/campaign/campaign.h"
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/report.h"
+#include "chaos/verdict/report/summary.h"
+#include "conflict/base/alloc.h"
+
+enum { LINE_BYTES_MAX = 300 };
+
+static const json_t *find_note(const struct outcome *outcome, const char *code)
+{
+    json_each(note, outcome->notes)
+        if (json_has_text(note, "code", code))
+            return note;
+    return NULL;
+}
+
+/* ---- Cells ---- */
+
+static struct phrase range_text(enum scenario_metric metric, struct range range)
+{
+    if (facts_is_exact(metric, range) || isinf(range.most))
+        return facts_range_text(metric, range);
+    return text_phrase("%s to %s", facts_text(metric, range.least).text,
+                       facts_text(metric, range.most).text);
+}
+
+static struct phrase failover_cell(const struct outcome *outcome)
+{
+    const struct range time = measure(outcome, METRIC_FAILOVER);
+    if (outcome->evidence->crashed_ns != 0 && isinf(time.most))
+        return text_phrase("program crashed");
+    if (find_note(outcome, "failover_none") != NULL || find_note(outcome, "no_errors") != NULL)
+        return text_phrase("no errors");
+    if (find_note(outcome, "did_not_fail_over") != NULL &&
+        outcome->worst_outage.conduct != FAILOVER_MOVED &&
+        judge_has_threshold(outcome, METRIC_FAILED_OVER))
+        return text_phrase("none in %s",
+                           facts_text(METRIC_FAILOVER, (double)(outcome->worst_outage.to_ns -
+                                                                outcome->worst_outage.from_ns))
+                               .text);
+    return range_text(METRIC_FAILOVER, time);
+}
+
+static struct phrase lost_cell(const struct outcome *outcome, const struct row_outage *outage)
+{
+    bool program = outcome_is_program(outcome);
+    const struct range count = measure(outcome, program ? METRIC_STRANDED_COUNT : METRIC_RPO_COUNT);
+    const struct range age = measure(outcome, program ? METRIC_STRANDED_TIME : METRIC_RPO_TIME);
+    const struct phrase writes = range_text(METRIC_RPO_COUNT, count);
+    const char *mark = outage != NULL && !outage->judges_rpo ? " *" : "";
+    if (count.least == 0)
+        return text_phrase("%s%s", writes.text, mark);
+    return text_phrase("%s (%s)%s", writes.text, range_text(METRIC_RPO_TIME, age).text, mark);
+}
+
+static const char *check_cell(const struct outcome *outcome)
+{
+    static const char *const words[] = {
+        [VERDICT_OK] = "passed", [VERDICT_UNKNOWN] = "no result", [VERDICT_WRONG] = "failed"};
+    const struct outcome_check *found = measure_check(outcome, CHECKER_USER);
+    return found != NULL ? words[found->verdict.kind] : NULL;
+}
+
+static void add_latency(const struct outcome *outcome, enum scenario_metric metric,
+                        const char *name, json_t *row)
+{
+    const struct range range =
+        measure_expect(outcome, &(struct scenario_expect){(uint8_t)metric, SCENARIO_CLASS_WRITE,
+                                                          .region = SCENARIO_REGION_ALL});
+    note_set_text(json_object_get(row, "cells"), name, range_text(metric, range).text);
+    json_object_set_new(row, name,
+                        range_is_exact(range) ? facts_value(metric, range.least) : json_null());
+}
+
+/* ---- The reason ---- */
+
+static json_t *split_lines(const char *output)
+{
+    json_t *lines = json_array();
+    for (size_t len; output != NULL && *output != 0; output += len + (output[len] != 0)) {
+        struct buf line cleanup(buf_deinit) = {0};
+        text_line(bytes_make(output, len = strcspn(output, "\n")), LINE_BYTES_MAX, &line);
+        if (line.len > 0)
+            json_array_append_new(lines, json_string(buf_text(&line)));
+    }
+    return lines;
+}
+
+static json_t *last_lines_of(const char *path)
+{
+    struct buf output cleanup(buf_deinit) = {0};
+    program_output_end(path, 0, &output);
+    return split_lines(buf_text(&output));
+}
+
+struct reason {
+    struct buf text;
+    const char *advice; /* of the first part that has one */
+};
+
+static void add_part(struct reason *reason, const char *text, const char *advice)
+{
+    if (text == NULL)
+        return;
+    if (reason->text.len > 0 && reason->text.at[reason->text.len - 1] == '.')
+        buf_printf(&reason->text, " %c%s", toupper((uint8_t)*text), text + (*text != 0));
+    else
+        buf_printf(&reason->text, "%s%s", reason->text.len > 0 ? "; " : "", text);
+    reason->advice = reason->advice != NULL ? reason->advice : advice;
+}
+
+static void add_note(struct reason *reason, const json_t *note)
+{
+    add_part(reason, json_get_text(note, "text"), json_get_text(note, "advice"));
+}
+
+/* Points to what may explain wrong data. Only the user's check knows what is wrong. */
+static const char *data_advice(const struct outcome *outcome)
+{
+    if (measure(outcome, METRIC_LOST_UPDATES).least > 0)
+        return "Look at the overwritten writes on the run's page. Before you write an item in "
+               "another "
+               "Region, wait until that Region has its earlier writes.";
+    if (measure(outcome, METRIC_RPO_COUNT).least > 0)
+        return "Look at the lost writes on the run's page. An eventual table loses those that have "
+               "not replicated; a check finds them in $TIDEMARK_LOST.";
+    if (outcome->failover.bad_writes > 0 || outcome->users.bad > 0)
+        return "Look at how the program retries. A write that fails or times out may or may not "
+               "have "
+               "taken effect, so retry it with the same id.";
+    return NULL;
+}
+
+static const char *threshold_advice(const struct outcome *outcome, enum scenario_metric metric,
+                                    const struct history_op *hung, const struct row_outage *outage)
+{
+    if (measure_risk_of_loss(metric) != SCENARIO_METRIC_COUNT)
+        return "The replication lag decides the RPO. Allow for it, or use a strong table.";
+    if (metric == METRIC_MISSING)
+        return data_advice(outcome);
+    if (metric == METRIC_STRAYS || metric == METRIC_ROUTED || metric == METRIC_FAILBACK)
+        return "Write each item in its home Region while that serves. The run's page lists the "
+               "strays.";
+    if (metric == METRIC_UNRETRIED)
+        return "Retry each write that fails.";
+    if (metric == METRIC_USER_OUTAGE || (metric == METRIC_FAILOVER && outcome_has_service(outcome)))
+        return "Let the health check fail in this outage, and sooner. The run's page shows when "
+               "the users moved.";
+    if (metric == METRIC_FAILOVER && hung != NULL && hung->connect)
+        return note_rows[NOTE_CONNECT_HUNG].advice;
+    return metric == METRIC_FAILOVER || metric == METRIC_TAKEOVER ? outage->remedy : NULL;
+}
+
+/* Finds a request or a connect that took over half of the longest wait; or returns NULL. */
+static const struct history_op *find_hung(const struct outcome *outcome)
+{
+    const struct failover_wait *wait = &outcome->failover.time.least;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (op->return_ns > wait->from.at_ns && op->invoke_ns < wait->to.at_ns &&
+            op->return_ns > op->invoke_ns + wait->ns / 2)
+            return op;
+    }
+    return NULL;
+}
+
+static void add_broken(struct reason *reason, const struct outcome *outcome,
+                       const struct outcome_expect *found, const struct row_outage *outage)
+{
+    enum scenario_metric metric = found->expect->metric;
+    const struct history_op *hung =
+        metric == METRIC_FAILOVER && found->expect->table == NULL ? find_hung(outcome) : NULL;
+    add_part(reason, "the threshold ", threshold_advice(outcome, metric, hung, outage));
+    buf_printf(&reason->text, "%s is broken", note_label(found->note));
+    if (scenario_metric_info(metric)->unit != METRIC_UNIT_BOOL)
+        buf_printf(&reason->text, " (%s)", range_text(metric, found->range).text);
+    if (hung != NULL)
+        buf_printf(&reason->text, ": one %s to %s took %s", hung->connect ? "connect" : "request",
+                   facts_region(outcome, hung->region),
+                   facts_text(metric, (double)(hung->return_ns - hung->invoke_ns)).text);
+}
+
+/* Adds the first doubt about a threshold that has no result. */
+static void add_doubt(struct reason *reason, const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        const struct outcome_expect *found = &outcome->expects[i];
+        json_each(note, outcome->notes) {
+            if (found->result != THRESHOLD_UNKNOWN || json_get_text(note, "advice") == NULL ||
+                !note_has(note, "about", scenario_metric_name(found->expect->metric)))
+                continue;
+            if (*note_label(found->note) == '-') {
+                add_part(reason, "the threshold ", NULL);
+                buf_printf(&reason->text, "%s cannot be judged.", note_label(found->note));
+            }
+            add_note(reason, note);
+            return;
+        }
+    }
+}
+
+/* An error of the run, or a crash of the program, explains all that follows. */
+static void find_reason(const struct outcome *outcome, const struct row_outage *outage,
+                        struct reason *ret)
+{
+    json_t *verdict cleanup(json_decrefp) = note_select(outcome->notes, "part", "verdict");
+    add_note(ret, outcome->exit == OUTCOME_HARNESS || outcome->evidence->crashed_ns != 0
+                      ? json_array_get(verdict, 0)
+                      : find_note(outcome, "phase_timed_out"));
+    if (ret->text.len > 0)
+        return;
+    add_part(ret, json_get_text(find_note(outcome, "check_failed"), "finding"),
+             data_advice(outcome));
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        if (outcome->expects[i].result == THRESHOLD_BROKEN)
+            add_broken(ret, outcome, &outcome->expects[i], outage);
+    if (outcome->exit != OUTCOME_UNKNOWN)
+        return;
+    add_part(ret, json_get_text(find_note(outcome, "check_unknown"), "finding"), NULL);
+    if (outcome->worst_outage.conduct == FAILOVER_STAYED &&
+        judge_has_threshold(outcome, METRIC_FAILED_OVER) && !outcome_has_service(outcome))
+        ret->advice = outage->remedy;
+    add_doubt(ret, outcome);
+}
+
+static json_t *sentence_of(const char *text)
+{
+    size_t len = strlen(text);
+    return json_sprintf("%c%s%s", len > 0 ? toupper((uint8_t)*text) : ' ', text + (len > 0),
+                        len > 0 && text[len - 1] == '.' ? "" : ".");
+}
+
+/* ---- The verdict ---- */
+
+static bool has_used_endpoint(const struct history *history)
+{
+    for (uint32_t i = 0; i < history->count; i++)
+        if (history->ops[i].at_endpoint)
+            return true;
+    return false;
+}
+
+static json_t *warnings_of(const struct outcome *outcome, const struct row_outage *outage)
+{
+    json_t *warnings = json_array();
+    json_each(note, outcome->notes)
+        if (json_get_flag(note, "caveat"))
+            json_array_append_new(warnings,
+                                  json_sprintf("%s%s%s", json_get_text(note, "text"),
+                                               json_get_text(note, "advice") != NULL ? " " : "",
+                                               json_get_text_or(note, "advice", "")));
+        else if (note_has(note, "code", "unlimited")) /* the row has the counts */
+            json_array_append_new(warnings,
+                                  json_string("No threshold covers the lost or overwritten writes. "
+                                              "To fail on them, add --missing 0."));
+        else if (outcome->warned && note_has(note, "part", "verdict") &&
+                 !note_has(note, "code", "warned") && !note_has(note, "code", "caveats"))
+            json_array_append_new(warnings, sentence_of(json_get_text(note, "text")));
+    if (outage->fails_connects && outcome->evidence->fault_count > 0 &&
+        !has_used_endpoint(&outcome->history))
+        json_array_append_new(warnings,
+                              json_string("Connecting could not fail, because the program "
+                                          "used the front door that all Regions share. Add "
+                                          "`--sandbox`, and set no endpoint."));
+    return warnings;
+}
+
+static void set_result(json_t *row, enum outcome_exit exit)
+{
+    static const char *const words[] = {[OUTCOME_PASS] = "passed",
+                                        [OUTCOME_WRONG] = "FAILED",
+                                        [OUTCOME_HARNESS] = "ERROR",
+                                        [OUTCOME_UNKNOWN] = "UNKNOWN",
+                                        [OUTCOME_SLOW] = "TOO SLOW"};
+    bool warned = exit == OUTCOME_PASS && json_array_size(json_object_get(row, "warnings")) > 0;
+    json_object_set_new(row, "exit_code", json_integer(exit));
+    note_set_text(row, "conclusion", warned ? "warning" : facts_exit(exit));
+    note_set_text(json_object_get(row, "cells"), "result",
+                  warned ? "passed, warning" : words[exit]);
+}
+
+static void add_verdict(const struct outcome *outcome, const struct row_outage *outage,
+                        const char *folder, json_t *row)
+{
+    const struct evidence *evidence = outcome->evidence;
+    struct reason reason = {0};
+    struct buf command cleanup(buf_deinit) = {0};
+    char *log cleanup(text_release) = text_new("%s/exec.log", folder);
+    const struct outcome_check *own = measure_check(outcome, CHECKER_USER);
+    facts_command(outcome, &command);
+    note_set_text(row, "command", buf_text(&command));
+    json_object_set_new(row, "began", json_boolean(evidence->fault_count > 0));
+    json_object_set_new(row, "warnings", warnings_of(outcome, outage));
+    set_result(row, outcome->exit);
+    if (outcome->exit == OUTCOME_PASS)
+        return;
+    find_reason(outcome, outage, &reason);
+    json_object_set_new(
+        row, "reason",
+        sentence_of(reason.text.len > 0 ? buf_text(&reason.text) : outcome->verdict));
+    if (reason.advice != NULL)
+        note_set_text(row, "advice", reason.advice);
+    json_t *output =
+        evidence->crashed_ns != 0 || evidence->fault_count == 0 ? last_lines_of(log) : json_array();
+    json_t *of_check cleanup(json_decrefp) = split_lines(evidence->user_check.output);
+    if (own != NULL && own->verdict.kind != VERDICT_OK && evidence->fault_count > 0)
+        json_array_extend(output, of_check);
+    json_object_set_new(row, "output", output);
+    buf_deinit(&reason.text);
+}
+
+/* ---- Settings ---- */
+
+/* Adds each value under its path. A list of words is one value. */
+static void flatten(const struct node *node, json_t *to)
+{
+    struct buf path cleanup(buf_deinit) = {0}, value cleanup(buf_deinit) = {0};
+    buf_append_text(&value, node->text != NULL ? node->text : "");
+    for (const struct node *at = node->first; at != NULL; at = at->next)
+        if (node->kind == NODE_LIST && at->text != NULL)
+            buf_printf(&value, "%s%s", value.len > 0 ? " " : "", at->text);
+        else
+            flatten(at, to);
+    node_path(node, &path);
+    if (value.len > 0)
+        note_set_text(to, buf_text(&path), buf_text(&value));
+}
+
+static void add_settings(struct outcome *outcome, json_t *settings)
+{
+    struct buf ignored cleanup(buf_deinit) = {0}; /* report_read has parsed the same text */
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    if (document_parse(&outcome->arena, "", bytes_text(outcome->evidence->scenario_text), 0,
+                       documents, &count, &ignored))
+        flatten(*documents, settings);
+    json_each(table, outcome->table_rows)
+        json_object_set(settings, outcome_text(outcome, "table %s", json_get_text(table, "table")),
+                        json_object_get(table, "consistency"));
+    note_set_text(settings, "seed",
+                  outcome_text(outcome, "%llu", (unsigned long long)outcome->evidence->seed));
+    note_set_text(settings, "tidemark", outcome->evidence->version);
+}
+
+/* ---- Rows ---- */
+
+static json_t *row_new(const char *name, const char *about)
+{
+    return json_pack("{so,so,s{so}}", "name", text_json_new(name), "about", text_json_new(about),
+                     "cells", "name", text_json_new(name));
+}
+
+static json_t *row_of(struct outcome *outcome, const char *folder, const struct row_outage *outage)
+{
+    const struct evidence *evidence = outcome->evidence;
+    json_t *row = row_new(outcome->scenario->name, outcome->scenario->about),
+           *bounds = json_object();
+    json_object_update_new(
+        row,
+        json_pack(
+            "{so,sf,so,so,sO*}", "folder", text_json_new(folder), "seconds",
+            (double)(evidence->began_ns != 0 ? evidence->ended_ns - evidence->began_ns : 0) / 1e9,
+            "figures", summary_figures_json(outcome, SCENARIO_REGION_ALL, NULL, bounds), "bounds",
+            bounds, "assumed", json_object_get(find_note(outcome, "assumed"), "text")));
+    if (outage == NULL || evidence->fault_count > 0)
+        json_object_update_new(
+            json_object_get(row, "cells"),
+            json_pack("{ss,ss,ss,ss*}", "failover", failover_cell(outcome).text, "lost",
+                      lost_cell(outcome, outage).text, "overwritten",
+                      range_text(METRIC_LOST_UPDATES, measure(outcome, METRIC_LOST_UPDATES)).text,
+                      "check", check_cell(outcome)));
+    if (outage != NULL) {
+        add_verdict(outcome, outage, folder, row);
+        return row;
+    }
+    add_latency(outcome, METRIC_LATENCY_P50, "write_p50", row);
+    add_latency(outcome, METRIC_LATENCY_P99, "write_p99", row);
+    if (evidence->harness != NULL || evidence->crashed_ns != 0)
+        json_object_set_new(
+            row, "reason",
+            sentence_of(evidence->harness != NULL ? evidence->harness : "the program crashed"));
+    return row;
+}
+
+json_t *row_read(const char *folder, const struct row_outage *outage, json_t *settings,
+                 struct buf *error)
+{
+    struct scenario scenario cleanup(scenario_deinit);
+    struct evidence evidence cleanup(evidence_deinit);
+    struct outcome outcome cleanup(outcome_deinit) = {0};
+    if (!report_read(folder, &scenario, &evidence, error))
+        return NULL;
+    outcome_judge(&evidence, NULL, &outcome);
+    report_summarize(&outcome);
+    if (settings != NULL)
+        add_settings(&outcome, settings);
+    return row_of(&outcome, folder, outage);
+}
+
+json_t *row_without_run(const struct row_outage *outage, const char *log)
+{
+    json_t *row = row_new(outage->name, outage->about);
+    set_result(row, log != NULL ? OUTCOME_HARNESS : OUTCOME_UNKNOWN);
+    if (log != NULL)
+        json_object_update_new(row, json_pack("{ss,so}", "reason",
+                                              "The run ended without a whole report.", "output",
+                                              last_lines_of(log)));
+    else
+        note_set_text(json_object_get(row, "cells"), "result", "not run");
+    return row;
+}
+
+/* Returns a figure's upper bound, or INFINITY. */
+static double most_of(const json_t *row, const char *figure)
+{
+    const json_t *value = json_object_get(json_object_get(row, "figures"), figure);
+    if (!json_is_number(value))
+        value = json_object_get(json_object_get(json_object_get(row, "bounds"), figure), "at_most");
+    return json_is_number(value) ? json_number_value(value) : INFINITY;
+}
+
+bool row_is_worse(const json_t *row, const json_t *other)
+{
+    uint64_t exit = json_get_whole(row, "exit_code"), both[OUTCOME_SLOW + 1] = {0};
+    both[exit]++;
+    if (both[json_get_whole(other, "exit_code")]++ == 0)
+        return campaign_gravest(both) == exit;
+    if (!json_has_text(row, "conclusion", json_get_text(other, "conclusion")))
+        return json_has_text(row, "conclusion", "warning");
+    if (most_of(row, "missing") != most_of(other, "missing"))
+        return most_of(row, "missing") > most_of(other, "missing");
+    return most_of(row, "failover") > most_of(other, "failover");
+}

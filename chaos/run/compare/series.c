@@ -1,0 +1,296 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Progress goes to standard error, so that standard output holds only the table or its JSON. */
+
+#include "chaos/run/compare/series.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <unistd.h>
+
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/process.h"
+#include "chaos/base/os/signals.h"
+#include "chaos/base/text/file.h"
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/run/output.h"
+#include "chaos/run/output_guard.h"
+#include "chaos/verdict/report/report.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { PROGRESS_MS = 10000 };
+
+static const struct {
+    const char *name;
+    comparison_form *form;
+} files[] = {{COMPARISON_NAME, comparison_json},
+             {"junit.xml", comparison_junit},
+             {"summary.md", comparison_markdown},
+             {REPORT_PAGE_NAME, comparison_page}};
+
+struct job {
+    struct series *series;
+    const struct row_outage *outage;
+    uint64_t seed;
+    struct phrase name; /* of its folder, within the drill's */
+    char *folder, *log;
+    struct process *process; /* NULL: it does not run */
+    json_t *row;             /* NULL: it has not finished */
+};
+
+struct series {
+    const struct series_options *options;
+    struct job *jobs; /* all outages with the first seed, then with the next */
+    uint32_t count, started, running;
+    bool interrupted;
+    bool futile; /* a run has failed before its outage, as the later ones would */
+    struct loop loop;
+    struct signals signals;
+    uv_timer_t timer;
+    uint64_t began_ns;
+    struct buf *error;
+};
+
+/* ---- Progress ---- */
+
+static void tell(const struct series *series, const char *subject, const char *text)
+{
+    if (!series->options->quiet)
+        fprintf(stderr, "[%3.0f s, %u of %u done] %s: %s\n",
+                (double)(uv_hrtime() - series->began_ns) / 1e9, series->started - series->running,
+                series->count, subject, text);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    const struct series *series = container_of(timer, struct series, timer);
+    struct buf names cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < series->started; i++)
+        if (series->jobs[i].process != NULL)
+            buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", series->jobs[i].name.text);
+    tell(series, "running", buf_text(&names));
+}
+
+/* ---- Runs ---- */
+
+static void start_jobs(struct series *series);
+
+/* Takes a row only if the run's process has ended with the same verdict. */
+static void take_row(struct job *job, int code)
+{
+    struct series *series = job->series;
+    struct buf error cleanup(buf_deinit) = {0}; /* the run's log has the cause */
+    job->row = row_read(job->folder, job->outage, NULL, &error);
+    if (job->row != NULL && json_get_integer(job->row, "exit_code") == code) {
+        note_set_text(job->row, "run", job->name.text);
+    } else {
+        json_decref(job->row);
+        job->row = row_without_run(job->outage, job->log);
+    }
+    series->futile |= job == series->jobs && !json_get_flag(job->row, "began");
+    tell(series, job->name.text, json_get_text(json_object_get(job->row, "cells"), "result"));
+}
+
+static void on_exited(void *context, int code, int signal)
+{
+    struct job *job = context;
+    struct series *series = job->series;
+    job->process = NULL;
+    series->running--;
+    if (signal != 0)
+        output_recover(job->folder);
+    if (!series->interrupted || (signal == 0 && code != OUTCOME_HARNESS))
+        take_row(job, signal != 0 ? -1 : code);
+    start_jobs(series);
+    if (series->running == 0)
+        loop_stop(&series->loop);
+}
+
+/* Writes the scenario, and removes the evidence of an earlier run in that folder. */
+static bool prepare(const struct job *job, const char *scenario, struct buf *error)
+{
+    const struct series_options *options = job->series->options;
+    struct buf text cleanup(buf_deinit) = {0};
+    char *events cleanup(text_release) = text_new("%s/" REPORT_EVENTS_NAME, job->folder);
+    options->write_scenario(options->context, job->outage, job->seed, &text);
+    if (!output_guard_check(job->folder, error))
+        return false;
+    (void)unlink(events);
+    if (!paths_make(job->folder, 0755) || !file_write(scenario, buf_view(&text)))
+        return text_fail(error, "%s can't be written: %s", scenario, strerror(errno));
+    return output_guard_mark(job->folder, error);
+}
+
+static bool start(struct job *job, struct buf *error)
+{
+    struct series *series = job->series;
+    struct text_list words cleanup(text_list_deinit) = {0};
+    char *scenario cleanup(text_release) = text_new("%s/scenario.yaml", job->folder);
+    char *self cleanup(text_release) = realpath("/proc/self/exe", NULL);
+    if (!prepare(job, scenario, error))
+        return false;
+    text_list_extend(&words, self != NULL ? self : "/proc/self/exe", "chaos", "run",
+                     "--" SERIES_OPTION, "--quiet", "--out", job->folder, NULL);
+    text_list_add(&words, "--title=%s: %s", job->outage->name, job->outage->about);
+    if (series->options->publish.no_values)
+        text_list_extend(&words, "--no-values", NULL);
+    text_list_extend(&words, "--", scenario, NULL);
+    int log cleanup(file_close) = open(job->log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (log >= 0)
+        job->process = process_start(
+            &series->loop, words.at, NULL,
+            &(struct process_events){.exited = on_exited, .context = job, .errors = log});
+    return job->process != NULL ||
+           text_fail(error, "the run in %s can't be started: %s", job->folder, strerror(errno));
+}
+
+static void start_jobs(struct series *series)
+{
+    while (!series->interrupted && !series->futile && series->error->len == 0 &&
+           series->started < series->count && series->running < series->options->jobs &&
+           start(&series->jobs[series->started], series->error)) {
+        const struct job *job = &series->jobs[series->started++];
+        series->running++;
+        tell(series, job->name.text, job->outage->about);
+    }
+}
+
+static void on_signal(void *context, int number)
+{
+    struct series *series = context;
+    if (!series->interrupted)
+        tell(series, "stopping", "the finished rows are kept; again to stop at once");
+    series->interrupted = true;
+    for (uint32_t i = 0; i < series->started; i++)
+        if (series->jobs[i].process != NULL)
+            process_signal(series->jobs[i].process, number);
+}
+
+static void run_jobs(struct series *series)
+{
+    const struct series_options *options = series->options;
+    uint32_t rounds = (series->count + options->jobs - 1) / options->jobs;
+    loop_init(&series->loop);
+    signals_init(&series->signals, &series->loop, on_signal, series);
+    check(uv_timer_init(&series->loop.uv, &series->timer) == 0);
+    uv_timer_start(&series->timer, on_timer, PROGRESS_MS, PROGRESS_MS);
+    if (!options->quiet)
+        fprintf(stderr, "%s, %u at a time (--jobs): about %.0f s\n",
+                text_counted(series->count, "run").text, rounds > 1 ? options->jobs : series->count,
+                (double)options->run_ns / 1e9 * rounds);
+    start_jobs(series);
+    if (series->running > 0)
+        loop_run(&series->loop);
+    if (!options->quiet)
+        fputc('\n', stderr);
+    uv_close((uv_handle_t *)&series->timer, NULL);
+    signals_close(&series->signals);
+    loop_deinit(&series->loop);
+    signals_hold();
+}
+
+/* ---- The report ---- */
+
+/* Returns the worst finished run of one outage. With --repeat, it lists all of them. */
+static json_t *row_of(const struct series *series, uint32_t outage)
+{
+    const struct series_options *options = series->options;
+    json_t *runs cleanup(json_decrefp) = json_array(), *worst = NULL;
+    uint32_t passed = 0;
+    for (uint32_t i = outage; i < series->count; i += options->outage_count) {
+        json_t *row = series->jobs[i].row;
+        if (row == NULL)
+            continue;
+        worst = worst == NULL || row_is_worse(row, worst) ? row : worst;
+        passed += json_get_whole(row, "exit_code") == OUTCOME_PASS;
+        json_array_append(runs, row);
+    }
+    if (worst == NULL)
+        return row_without_run(options->outages[outage], NULL);
+    worst = json_deep_copy(worst);
+    if (options->repeat > 1) {
+        json_object_set(worst, "runs", runs);
+        note_set_text(json_object_get(worst, "cells"), "runs",
+                      text_phrase("%u of %u", passed, options->repeat).text);
+    }
+    return worst;
+}
+
+static enum outcome_exit report(const struct series *series)
+{
+    const struct series_options *options = series->options;
+    json_t *rows = json_array();
+    json_t *comparison cleanup(json_decrefp) =
+        json_pack("{si,so,ss,sO,so}", "version", COMPARISON_VERSION, "title",
+                  options->publish.title != NULL
+                      ? text_json_new(options->publish.title)
+                      : json_sprintf("Outages of %s", json_get_text(options->settings, "lose")),
+                  "date", overview_date((uint64_t)time(NULL) * 1000).text, "settings",
+                  options->settings, "rows", rows);
+    for (uint32_t i = 0; i < options->outage_count; i++)
+        json_array_append_new(rows, row_of(series, i));
+    enum outcome_exit exit =
+        comparison_conclude(comparison, series->interrupted || series->error->len > 0);
+    bool written = comparison_publish(comparison, &options->publish);
+    for (size_t i = 0; i < array_len(files); i++) {
+        char *path cleanup(text_release) = text_new("%s/%s", options->directory, files[i].name);
+        written &= comparison_write(comparison, files[i].form, path);
+    }
+    comparison_print(comparison, options->json);
+    if (written && !options->json)
+        printf("report: %s/" REPORT_PAGE_NAME "\n", options->directory);
+    return written ? exit : OUTCOME_HARNESS;
+}
+
+/* Removes the summary of an earlier drill, so that nobody takes it for this one's. */
+static bool clear_summary(const char *directory, struct buf *error)
+{
+    char *events cleanup(text_release) = text_new("%s/" REPORT_EVENTS_NAME, directory);
+    if (access(events, F_OK) == 0)
+        return text_fail(error, "%s holds a single run: choose another place with --out DIR",
+                         directory);
+    for (size_t i = 0; i < array_len(files); i++) {
+        char *path cleanup(text_release) = text_new("%s/%s", directory, files[i].name);
+        (void)unlink(path);
+    }
+    return true;
+}
+
+static enum outcome_exit run_all(const struct series_options *options, struct buf *error)
+{
+    struct series series = {options, .count = options->outage_count * options->repeat,
+                            .began_ns = uv_hrtime(), .error = error};
+    series.jobs = xcalloc(series.count, sizeof(*series.jobs));
+    for (uint32_t i = 0; i < series.count; i++) {
+        struct job *job = &series.jobs[i];
+        *job = (struct job){&series, options->outages[i % options->outage_count],
+                            .seed = options->seed + i / options->outage_count};
+        job->name = options->repeat > 1 ? text_phrase("%s-%" PRIu64, job->outage->name, job->seed)
+                                        : text_phrase("%s", job->outage->name);
+        job->folder = text_new("%s/%s", options->directory, job->name.text);
+        job->log = text_new("%s/run.log", job->folder);
+    }
+    run_jobs(&series);
+    enum outcome_exit exit = report(&series);
+    signals_release();
+    for (uint32_t i = 0; i < series.count; i++) {
+        json_decref(series.jobs[i].row);
+        free(series.jobs[i].folder);
+        free(series.jobs[i].log);
+    }
+    free(series.jobs);
+    return exit;
+}
+
+enum outcome_exit series_run(const struct series_options *options, struct buf *error)
+{
+    struct output output;
+    enum outcome_exit exit = OUTCOME_HARNESS;
+    if (output_open(&output, options->directory, options->directory, error) &&
+        clear_summary(options->directory, error))
+        exit = run_all(options, error);
+    output_close(&output, false);
+    return exit;
+}

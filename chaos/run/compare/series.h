@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef RUN_COMPARE_SERIES_H
+#define RUN_COMPARE_SERIES_H
+
+/* Runs the scenarios of a drill's outages, and reports them as one comparison. Each run is a
+ * process of `tidemark chaos run`, because a run owns its signals and its environment. */
+
+#include "chaos/run/campaign/publish.h"
+#include "chaos/run/compare/comparison.h"
+
+#define SERIES_OPTION "drill-row" /* of `chaos run`: the thresholds were typed as options */
+enum { SERIES_JOBS_MAX = 64 };
+
+struct series_options {
+    const struct row_outage *const *outages;
+    uint32_t outage_count, repeat, jobs;
+    uint64_t seed; /* of each outage's first run */
+    void (*write_scenario)(void *context, const struct row_outage *outage, uint64_t seed,
+                           struct buf *to);
+    void *context;
+    json_t *settings; /* the drill's options as texts, with `lose`, `for` and `thresholds` */
+    uint64_t run_ns;  /* about how long one run takes */
+    const char *directory;
+    struct publish publish;
+    bool quiet, json;
+};
+
+enum outcome_exit series_run(const struct series_options *options, struct buf *error);
+
+#endif

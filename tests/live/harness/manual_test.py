@@ -304,7 +304,7 @@ class Screenshots(unittest.TestCase):
     def test_the_script_makes_each_of_them(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-manual-")))
         texts = screenshots.take(folder)
-        self.assertEqual({file.name for file in folder.iterdir()},
+        self.assertEqual({file.name for file in folder.iterdir()} | {"drill.png"},  # verdicts/outages_test.py makes it
                          {file.name for file in TREE.glob("docs/pictures/*.png")})
         for text in texts.values():
             self.assertRegex(text, r"Lost\s+orders: order-")

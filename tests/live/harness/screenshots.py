@@ -1,21 +1,22 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Makes the manual's screenshots from a real failover: the console, and the top of the report.
+"""Makes the manual's screenshots from a real failover: the console, the top of the report, and a drill's page.
 
     TIDEMARK_BUILD=build/release tests/live/harness/screenshots.py docs/pictures
 
 It needs Chromium and boto3. harness/manual_test.py runs it too, so that it keeps working."""
 
 import os
+import re
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
 from lib.browser import Browser
-from lib.cluster import DEADLINE, EUROPE, ROOT, USA, Cluster, wait_until
+from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, USA, Cluster, wait_until
 
-CONSOLE_WIDTH, REPORT_WIDTH = 1280, 1100
+CONSOLE_WIDTH, REPORT_WIDTH, DRILL_HEIGHT = 1280, 1100, 690
 BOTTOM = "return Math.ceil(document.getElementById(arguments[0]).getBoundingClientRect().bottom) + 12"
 
 
@@ -31,6 +32,20 @@ def lose_a_region(cluster: Cluster) -> None:
                    lambda: cluster.client(EUROPE).call("Scan", TableName="orders", Select="COUNT")["Count"] > 150)
         cluster.command("region", "wipe", USA)
         program.wait(DEADLINE)
+
+
+def take_drill(folder: Path) -> tuple[subprocess.CompletedProcess[str], str]:
+    """Runs the README's drill in a folder that looks like a clone. Returns its shell, and the text of its page."""
+    script, = re.findall(r"```sh\n([^`]*--outages all[^`]*)```", Path(ROOT, "README.md").read_text())
+    with Browser() as browser, tempfile.TemporaryDirectory() as clone:
+        Path(clone, "docs").symlink_to(f"{ROOT}/docs")
+        Path(clone, "build").mkdir()
+        Path(clone, "build/release").symlink_to(os.path.abspath(BUILD))
+        done = subprocess.run(["bash", "-c", script], cwd=clone, text=True, capture_output=True, timeout=5 * DEADLINE)
+        browser.show(CONSOLE_WIDTH)
+        browser.open(f"{clone}/runs/payments/report.html")
+        browser.picture(folder / "drill.png", height=DRILL_HEIGHT)
+        return done, browser.text("body")
 
 
 def take(folder: Path) -> dict[str, str]:
@@ -55,3 +70,4 @@ if __name__ == "__main__":
     if len(sys.argv) != 2:
         sys.exit(__doc__)
     take(Path(sys.argv[1]))
+    print(take_drill(Path(sys.argv[1]))[0].stdout)

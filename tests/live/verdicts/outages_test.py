@@ -1,0 +1,310 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""`drill --outages`, the user's check, and `compare`. The programs' own logs are the judge."""
+
+import json
+import os
+import shlex
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+from xml.etree import ElementTree
+
+import yaml
+
+from harness import screenshots
+from lib import notes
+from lib.browser import MISSING, Browser
+from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import json_lines
+from lib.openapi_check import OpenApiCheck
+from lib.sandbox import guarded, require_namespaces
+
+OUTAGES = "crash destroyed hang dns errors slow isolated lagging".split()
+MUST_MOVE = "crash destroyed hang dns lagging".split()
+APP = Path(ROOT, "docs/examples/payments")
+STRONG = "      MultiRegionConsistency: STRONG\n      GlobalTableWitnesses: [{Region: us-east-2}]\n"
+HOSTILE = "<img src=x onerror=alert(1)> | [a](http://b.example) ]]> \x1b[31m"
+# It starts much faster than boto3. Its words say how it ends: `crash` and `quit` at the first error, `once` at once.
+WRITER = f"""
+import itertools, os, sys, time
+os.environ["TIDEMARK_BUILD"] = "{os.path.dirname(TIDEMARK)}"
+sys.path.insert(0, "{ROOT}/tests/live")
+from lib.cluster import ApiError, Client, Unknown
+port = int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2])
+def put(region, key):
+    try:
+        Client(region, port, timeout=1).put("payments", id=key)
+    except (ApiError, Unknown, OSError):
+        if "crash" in sys.argv or "quit" in sys.argv:
+            sys.exit("out of luck" if "crash" in sys.argv else 0)
+        return False
+    print(key, flush=True)
+    return True
+if "list" in sys.argv:
+    sys.exit(print(*(item["id"]["S"] for item in Client("{USA}", port).call("Scan", TableName="payments")["Items"])))
+regions = ["{EUROPE}"] if "away" in sys.argv else ["{USA}"] if "stay" in sys.argv else ["{USA}", "{EUROPE}"]
+for number in itertools.count():
+    while not any(put(region, f"k{{number}}") for region in regions):
+        time.sleep(0.02)
+    if "once" in sys.argv:
+        break
+    time.sleep(0.02)
+"""
+WRITE = [sys.executable, "-B", "writer.py"]
+SHORT = ["--tables", "tables.yaml", "--before", "500ms", "--for", "3s", "--after", "3s"]
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-outages-")))
+        tables = (APP / "tables.yaml").read_text()
+        homes = json.dumps({"homes": {"payments": {"rules": [USA]}}})
+        for name, text in {"tables.yaml": tables, "strong.yaml": tables + STRONG, "writer.py": WRITER,
+                           "homes.yaml": homes}.items():
+            (self.folder / name).write_text(text)
+
+    def tidemark(self, code, *words):
+        done = subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True, check=False,
+                              timeout=8 * DEADLINE)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        self.assertNotIn("Sanitizer", done.stderr)
+        return done
+
+    def drill(self, code, outages, *words, out="out"):
+        """Returns the rows by their names."""
+        self.done = self.tidemark(code, "drill", "--outages", outages, "--out", out, *words)
+        return self.rows(out)
+
+    def rows(self, out):
+        self.table = table = json.loads((self.folder / out / "outages.json").read_text())
+        OpenApiCheck().component("Comparison", table)
+        return {row["name"]: row for row in table["rows"]}
+
+    def junit(self):
+        """Returns the kind of each case that did not pass."""
+        return {case.get("name"): part.tag for case in ElementTree.parse(self.folder / "out/junit.xml").iter("testcase")
+                for part in case if part.tag != "system-out"}
+
+
+class Options(Case):
+    def printed(self, *words):
+        text = self.tidemark(0, "drill", "--outages", "all", "--print", *words, "--", "true").stdout
+        return {scenario["name"]: scenario for scenario in yaml.safe_load_all(text)}
+
+    def test_each_outage_is_a_scenario_with_its_own_thresholds(self):
+        scenarios = self.printed("--tables", "tables.yaml", "--cluster", "homes.yaml", "--rpo", "60s", "--failover",
+                                 "30s", "--takeover", "1s")
+        for key, names in {"failover": OUTAGES, "survived": OUTAGES, "strays": OUTAGES, "failed_over": MUST_MOVE,
+                           "takeover": MUST_MOVE, "stranded_seconds": ["crash"], "rpo_seconds": ["destroyed"]}.items():
+            self.assertEqual([name for name, scenario in scenarios.items() if key in scenario["expect"]], names, key)
+        for name, scenario in scenarios.items():
+            self.assertEqual((scenario["phases"][-2]["for"], scenario["cluster"]["realistic"]), ("35s", True))
+            (self.folder / name).write_text(json.dumps(scenario))
+        self.tidemark(0, "chaos", "check", *OUTAGES)
+
+    def test_the_tables_give_the_regions_and_a_strong_one_must_leave_an_isolated_region(self):
+        scenario = self.printed("--tables", "strong.yaml", "--cluster", "homes.yaml", "--lose", EUROPE)["isolated"]
+        self.assertEqual((scenario["cluster"]["regions"], scenario["cluster"]["witness"]), ([EUROPE, USA], "us-east-2"))
+        self.assertEqual(scenario["expect"], {"failed_over": True, "survived": True})
+        self.assertEqual(scenario["phases"][0]["until"], {"writes": 1, "regions": [EUROPE], "timeout": "60s"})
+        self.assertEqual(scenario["phases"][2]["for"], "20s")
+
+    def test_released_abbreviations_and_refusals(self):
+        single = ["drill", "--homes", "homes.yaml", "--lose", USA, "--for", "1s"]
+        self.tidemark(0, *single, "--p", "--o", "a", "--ou", "b", "--j", "payments", "--", "true")
+        self.assertIn("need --outages", self.tidemark(2, *single, "--jobs", "2", "--", "true").stderr)
+        for text, *words in (("no outage 'fire'", "--outages", "hang,fire"), ("`destroyed`", "--disk"),
+                             ("--check: expected", "--check", ""), ("replica in us-west-2", "--lose", "us-west-2"),
+                             ("--lose: expected one of", "--lose", "mars"), ("absent.yaml", "--tables", "absent.yaml"),
+                             (f"has a replica in {EUROPE}", "--regions", USA), ("needs home rules", "--strays", "0")):
+            self.assertIn(text, self.tidemark(2, "drill", "--outages", "all", *SHORT, *words, "--", "true").stderr)
+        self.assertFalse((self.folder / "runs").exists())
+
+    def test_compare_refuses_what_is_no_run(self):
+        self.assertIn("two or more", self.tidemark(2, "compare", ".").stderr)
+        self.assertIn(". holds no run", self.tidemark(2, "compare", ".", ".").stderr)
+        for text, summary in (("damaged", '{"rows": [{'), ("outside its folder", '{"rows": [{"run": "../x"}]}'),
+                              ("gone/scenario.yaml", '{"rows": [7, {"run": "gone"}]}')):
+            (self.folder / "outages.json").write_text(summary)
+            self.assertIn(text, self.tidemark(2, "compare", ".", ".").stderr)
+
+
+class Rows(Case):
+    def test_a_crash_fails_its_row_and_its_losses_are_counted(self):
+        rows = self.drill(1, "destroyed", *SHORT, "--check", shlex.join([*WRITE, "list"]), "--", *WRITE, "crash")
+        run = self.folder / "out/destroyed"
+        lost = set((run / "exec.log").read_text().splitlines()[:-1]) - set((run / "check.log").read_text().split())
+        self.assertEqual(rows["destroyed"]["figures"]["rpo_count"], len(lost))
+        self.assertEqual(rows["destroyed"]["output"][-1], "out of luck")
+        notes.one(notes.of_run(run), "program_crashed", exit_code=1)
+        self.tidemark(1, *shlex.split(rows["destroyed"]["command"])[1:])
+
+    def test_a_program_that_stops_writing_does_not_pass(self):
+        for outage, word in ("errors", "quit"), ("isolated", "once"):
+            self.drill(3, outage, *SHORT, "--", *WRITE, word)
+            notes.one(notes.of_run(self.folder / "out" / outage), "stopped_writing")
+            self.assertEqual(self.junit(), {outage: "skipped", "drill": "error"})
+
+    def test_a_run_that_ends_before_its_outage_is_the_last(self):
+        for code, program in (2, ["sh", "-c", "echo no such module; exit 1"]), (3, [*WRITE, "away", "once"]):
+            rows = self.drill(code, "all", *SHORT, "--no-failover", "--", *program)
+            self.assertEqual([name for name, row in rows.items() if "folder" in row], ["crash"])
+            self.assertEqual(rows["crash"]["output"], ["no such module" if code == 2 else "k0"])
+        notes.one(notes.of_run(self.folder / "out/crash"), "phase_timed_out", drill=True, regions=[USA])
+
+    def test_an_interrupt_keeps_the_finished_rows_and_is_no_pass(self):
+        words = [TIDEMARK, "drill", "--outages", "isolated,lagging", "--out", "out", *SHORT, "--", *WRITE]
+        with subprocess.Popen(words, cwd=self.folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
+                              start_new_session=True) as drill:
+            next(line for line in drill.stderr if "1 of 2 done] lagging" in line)
+            os.killpg(drill.pid, signal.SIGINT)
+            self.assertRegex(drill.communicate(timeout=2 * DEADLINE)[0], r"isolated .* passed.*\nlagging +not run")
+        self.assertEqual((drill.returncode, self.rows("out")["isolated"]["exit_code"]), (2, 0))
+        self.assertEqual(self.junit(), {"lagging": "skipped", "drill": "error"})
+
+    def test_repeats_show_the_worst_run_and_compare_finds_it(self):
+        check = "test $TIDEMARK_SEED != 2"
+        row = self.drill(1, "errors", *SHORT, "--repeat", "3", "--jobs", "2", "--check", check, "--json", "--quiet",
+                         "--", *WRITE, "stay")["errors"]
+        self.assertEqual((json.loads(self.done.stdout), self.done.stderr), (self.table, ""))
+        self.assertEqual((row["run"], [run["exit_code"] for run in row["runs"]]), ("errors-2", [0, 1, 0]))
+        failed = [line["outcome"] for line in json_lines(self.folder / row["folder"] / "journal.ndjson.gz")
+                  if line.get("status") == 500]
+        self.assertEqual([outcome == "not_done" for outcome in failed[:4]], [False, True] * 2)
+
+        (self.folder / "out").rename(self.folder / "moved")
+        both = json.loads(self.tidemark(0, "compare", "moved/errors-1", "moved/errors-2", "--json").stdout)
+        self.assertEqual(both["differences"], {"seed": ["1", "2"], "phases[1].for": ["500ms", "1118ms"]})
+        for archive in Path(ROOT, "tests/fixtures").glob("runs-*/kill.tar.xz"):
+            shutil.unpack_archive(archive, self.folder / archive.parent.name)
+        released = list(self.folder.glob("runs-*/run"))
+        table = json.loads(self.tidemark(0, "compare", "moved", *released, "--json", "--out", "all.html").stdout)
+        OpenApiCheck().component("Comparison", table)
+        self.assertEqual((table["rows"][0]["figures"], len(table["rows"])), (row["figures"], 1 + len(released)))
+        self.assertTrue(released and table["rows"][0]["write_p50"] > 0 and "verdict" not in table)
+        self.assertIn('href="./moved/errors-2/report.html"', (self.folder / "all.html").read_text())
+
+
+class Checks(Case):
+    def run_scenario(self, code, last_phase=None, **keys):
+        """Loses five writes or more. A recheck must agree with the run."""
+        (self.folder / "s.yaml").write_text(json.dumps({
+            "name": "s", "cluster": {"regions": [USA, EUROPE], "tables": ["tables.yaml"], "durability": "os"},
+            "workload": {"exec": WRITE}, **keys,
+            "phases": [{"faults": [{"do": "link.cut", "from": USA, "to": EUROPE}],
+                        "until": {"writes": 6, "regions": [USA]}},
+                       {"faults": [{"do": "disk.wipe", "region": USA}], **(last_phase or {"until": {"writes": 3}})}]}))
+        self.tidemark(code, "chaos", "run", "s.yaml", "--out", "out")
+        self.tidemark(code, "chaos", "recheck", "out", "--out", "again")
+        report = notes.of_run(self.folder / "out")
+        self.assertEqual(report, notes.of_run(self.folder / "again"))
+        self.assertGreaterEqual(len(json_lines(self.folder / "out/lost.ndjson")), 5)
+        return report
+
+    def test_it_gets_the_missing_writes_and_is_not_judged(self):
+        check = f"{shlex.join(WRITE)} list && ! {shlex.quote(str(TIDEMARK))} report && cd out && cp $TIDEMARK_LOST seen"
+        notes.one(self.run_scenario(0, check=check), "user_check_passed")
+        self.assertEqual((self.folder / "out/seen").read_text(), (self.folder / "out/lost.ndjson").read_text())
+        self.assertNotIn("Scan", str(json_lines(self.folder / "out/journal.ndjson.gz")))
+
+    def test_one_that_hangs_or_is_absent_is_an_error_of_the_run(self):
+        for why, keys in (("within 0.5 s", {"check": "sleep 600", "check_timeout": "500ms"}),
+                          ("could not be started", {"check": "./absent.sh"})):
+            self.assertIn(why, notes.one(self.run_scenario(2, **keys), "run_failed")["why"])
+
+    def test_a_failed_step_keeps_the_losses(self):
+        self.run_scenario(2, {"run": "sleep 0.5; exit 1"}, check="touch checked")
+        self.assertFalse((self.folder / "checked").exists())
+
+    @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+    def test_its_last_lines_are_text_in_every_form(self):
+        (self.folder / "said").write_bytes(b"\xff" * 5000 + f"\n{HOSTILE}\n".encode())
+        row = self.drill(1, "crash", *SHORT, "--check", "cat said; exit 9", "--", *WRITE)["crash"]
+        words, out = HOSTILE.partition(" \x1b")[0], self.folder / "out"
+        self.assertIn("Connecting could not fail", " ".join(row["warnings"]))
+        self.assertIn(words, self.done.stdout)
+        self.assertNotIn("\x1b", self.done.stdout)
+        self.assertIn(r"\<img src=x onerror=alert(1)\> \| \[a\](http\://", (out / "summary.md").read_text())
+        with Browser() as browser:
+            for folder in out / "crash", out:
+                self.assertIn(words, ElementTree.parse(folder / "junit.xml").find(".//failure").text)
+                browser.open(str(folder / "report.html"))
+                self.assertIn(words, browser.text("body"))
+                self.assertEqual((browser.run("return document.images.length"), browser.said), (0, []))
+            self.assertEqual(browser.run("return document.links[0].href"), (out / "crash/report.html").as_uri())
+
+
+class Examples(Case):
+    """These programs have short timeouts, so they need an idle machine."""
+
+    def payments(self, code, outages, *mistakes):
+        require_namespaces()
+        return self.drill(code, outages, "--jobs", "8", "--sandbox", "--tables", "tables.yaml", "--before", "2s",
+                          "--for", "8s", "--after", "7s", "--failover", "5s", "--rpo", "2s", "--check",
+                          shlex.quote(f"{APP}/check.py"), "--", *guarded(APP / "app.py", *mistakes),
+                          out="out" + "".join(mistakes))
+
+    def test_the_correct_program_passes_with_the_figures_of_its_own_log(self):
+        for name, row in self.payments(0, "all").items():
+            run = self.folder / row["folder"]
+            longest = max(line["done"] - line["began"] for line in json_lines(run / "exec.log"))
+            least, most = row["bounds"].get("failover", dict.fromkeys("ab", row["figures"]["failover"])).values()
+            self.assertTrue(least - 0.5 <= longest <= most + 0.5, (name, least, longest, most))
+            self.assertIn(f"Unpaid: {row['figures']['missing']}.", (run / "check.log").read_text())
+
+    @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+    def test_each_mistake_fails_for_its_own_reason(self):
+        with ThreadPoolExecutor() as threads:
+            rows, early = threads.map(lambda words: self.payments(1, *words), [
+                ("all", "--no-timeouts", "--fatal-lookup"), ("crash", "--early-failback")])
+        self.assertEqual({name: row["exit_code"] for name, row in rows.items() if row["exit_code"]},
+                         {"hang": 4, "dns": 1})
+        self.assertIn(f"one request to {USA} took", rows["hang"]["reason"])
+        self.assertIn("unknown host", rows["dns"]["output"][-1])
+        self.assertIn(f"twice: 0. Unpaid: {early['crash']['figures']['lost_updates']}.", early["crash"]["output"][-1])
+        with Browser() as browser:
+            browser.show(1280, 800)
+            browser.open(str(self.folder / rows["dns"]["folder"] / "../report.html"))
+            self.assertEqual(browser.run("return [...document.querySelectorAll('td')].map(cell => cell.textContent)"),
+                             [cell for row in rows.values() for cell in list(row["cells"].values())[1:]])
+            self.assertEqual(browser.text(".finding h2"), "Fix first: dns")
+            self.assertLess(browser.run("return document.querySelector('.finding pre').offsetTop"), 800)
+            for width, media in (688, "print"), (360, "screen"):
+                browser.show(width, media=media)
+                self.assertEqual(browser.run("return document.documentElement.scrollWidth"), width)
+
+    @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+    def test_the_readme(self):
+        done, page = screenshots.take_drill(self.folder)
+        self.assertEqual(done.returncode, 1, done)
+        for text in done.stdout, page, Path(ROOT, "README.md").read_text():
+            self.assertIn("6 of 8 outages passed", text)
+            self.assertRegex(text, f"(?s)Fix first:? +errors.*charged twice: [1-9].*hang.*one connect to {USA}")
+
+    def test_a_strong_table_home_rules_and_a_service(self):
+        shop = Path(ROOT, "chaos/run/example/stacks")
+        drills = {
+            "moves": (0, "crash,isolated", "--tables", "strong.yaml", "--", *WRITE),
+            "stays": (3, "isolated", "--tables", "strong.yaml", "--", *WRITE, "stay"),
+            "homes": (0, "dns,errors", "--tables", "tables.yaml", "--cluster", "homes.yaml", "--", *WRITE),
+            "service": (0, "crash,isolated", "--tables", shop / "tables.yaml", "--health", "/health", "--service",
+                        shlex.join([sys.executable, f"{shop}/shop.py"]), "--", sys.executable, shop / "users.py", "99")}
+        times = "--jobs", "2", "--before", "2s", "--for", "8s", "--after", "8s"
+        with ThreadPoolExecutor(len(drills)) as threads:
+            moves, stays, homes, service = threads.map(
+                lambda name: self.drill(*drills[name][:2], *times, *drills[name][2:], out=name), drills)
+        self.assertEqual([rows["isolated"]["figures"]["failed_over"] for rows in (moves, stays, service)],
+                         [True, None, None])
+        self.assertEqual((homes["dns"]["figures"]["strays"], service["isolated"]["figures"]["user_outage"]), (0, 0))
+        self.assertRegex(self.tidemark(0, "compare", "homes", "moves").stdout,
+                         r"table payments: eventual \(homes\); strong \(moves\)")
+
+
+if __name__ == "__main__":
+    main()

@@ -28,7 +28,7 @@ static const struct {
                        LOSSES FINDINGS OF_REQUESTS WAITS HANDLED
                        " writes stale_reads strays lag phantoms zombies user_outage ",
                        RATES OF_READS
-                       " converged converge takeover failback exit_code "
+                       " converged converge takeover failback exit_code survived "
                        "user_error_rate routed failed_over at_risk_count at_risk_seconds "},
     [GAP_FAILURE_KEYLESS] = {.note = "write_too_large", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_BODIES_UNREAD] = {.note = "bodies_unread", OF_REQUESTS, WAITS RATES " failed_over "},

@@ -366,7 +366,7 @@ static void print_verdict(struct run *run, const struct buf *error)
         if (outcome->exit == OUTCOME_PASS)
             return; /* its files may not stay */
     } else if (written) {
-        render_print_outcome(outcome, run->scenario->name, run->options->brief);
+        render_print_outcome(outcome, run->scenario->name, false);
         report_print_paths(outcome, run->output.directory);
     } else {
         printf("%s: harness error: the report could not be written, so this is all there is of it "

@@ -24,8 +24,7 @@ struct run_options {
     const char *home;      /* directory of the lock and the undo list; made */
     const char *directory; /* of the reports, in home or the same; made */
     bool keep_data;        /* of the Regions, in directory/data */
-    bool quiet;            /* nothing but the verdict */
-    bool brief;            /* print the verdict, and not the whole report */
+    bool quiet;            /* print no progress */
     bool of_options;       /* as in struct evidence */
     struct publish publish;
     /* May be NULL. It gets every outcome, after the verdict is printed. */

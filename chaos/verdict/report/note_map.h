@@ -280,7 +280,7 @@ NOTE(HOME_COUNTS, FIGURE, "Homes", "<At least {-partial}>{at_home} write[|s] at 
      "stray[|s],< {failover} in a failover,>< {settling} while settling,>< {no_rule} without a "
      "home,>< {forwarded} forwarded>.")
 NOTE(HOME_TIMES, FIGURE, "Homes", "Takeover {takeover}<, failback {-returned}{failback}>.")
-NOTE(DELAYED, FIGURE, "Delayed", "{count}< or more{-partial}> stranded write[|s] replicated only "
+NOTE(DELAYED, FIGURE, "Stranded", "{count}< or more{-partial}> stranded write[|s] replicated only "
      "when {home} was back<, and {overwritten} [was|were] then overwritten>.")
 NOTE(FIRST_STRAY, FIGURE, "Stray", "{event}")
 NOTE(RULES_ON_STRONG, WARNING, "Homes",

@@ -145,16 +145,13 @@ static const char *write_help(struct buf *to)
         "failover time and the missing writes. Without --outages, the Region crashes.\vOutages:\n");
     for (size_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
         option_list_command(drill_outages[i].row.name, drill_outages[i].row.about, to);
-    buf_append_text(
-        to,
-        "\nThe program writes until it gets SIGTERM. Without --cluster or --tables, it makes its "
-        "tables. "
-        "It finds a service at TIDEMARK_SERVICE_URL, and the cluster at AWS_ENDPOINT_URL_DYNAMODB. "
-        "An older SDK ignores that variable: use --sandbox, or pass it the value as its "
-        "endpoint.\n\n"
-        "Exit code: 0 pass, 1 wrong data, strays or a crash of the program, 2 not understood or an "
-        "error of the run, 3 "
-        "unknown, 4 too slow.");
+    buf_append_text(to,
+                    "\nThe program writes until it gets SIGTERM. Without --cluster or --tables, it "
+                    "makes its tables. It finds a service at TIDEMARK_SERVICE_URL, and the cluster "
+                    "at AWS_ENDPOINT_URL_DYNAMODB. An older SDK ignores that variable: use "
+                    "--sandbox, or pass it the value as its endpoint.\n\n"
+                    "Exit code: 0 pass, 1 wrong data, strays or a crash of the program, 2 not "
+                    "understood or an error of the run, 3 unknown, 4 too slow.");
     return buf_text(to);
 }
 

@@ -109,6 +109,7 @@ static void print_finding(const json_t *finding, bool first)
 void comparison_print(json_t *comparison, bool as_json)
 {
     const json_t *rows = json_object_get(comparison, "rows");
+    enum outcome_exit exit = (enum outcome_exit)json_get_whole(comparison, "exit_code");
     if (as_json) {
         struct buf text cleanup(buf_deinit) = {0};
         comparison_json(comparison, NULL, &text);
@@ -125,8 +126,7 @@ void comparison_print(json_t *comparison, bool as_json)
     json_each(finding, json_object_get(comparison, "findings"))
         print_finding(finding, finding_at == 0);
     if (json_get_text(comparison, "verdict") != NULL)
-        printf("\ndrill: %s: %s\n",
-               facts_exit_text((enum outcome_exit)json_get_whole(comparison, "exit_code")),
+        printf("\ndrill: %s: %s\n", exit == OUTCOME_HARNESS ? "error" : facts_exit_text(exit),
                json_get_text(comparison, "verdict"));
 }
 

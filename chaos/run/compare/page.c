@@ -96,10 +96,9 @@ void comparison_page(json_t *comparison, const char *base, struct buf *to)
             banner.tone, banner.word, json_get_text(comparison, "verdict"));
     put_table(&page, "Outages", rows, base);
     page_put(&page,
-             "<p class=\"muted legend\">Failover is the longest wait for a write; a range bounds a "
-             "wait that Tidemark cannot see whole. "
-             "Lost or stranded writes were only in the failed Region; the time is the oldest one's "
-             "age. %s</p>\n",
+             "<p class=\"muted legend\">Failover: the longest wait for a write. Lost or stranded: "
+             "writes that only a dead Region had, and the oldest one's age; they return unless its "
+             "data is destroyed. Overwritten: replaced by a write that had not seen them. %s</p>\n",
              json_get_text_or(comparison, "footnote", ""));
     put_remarks(&page, comparison, "plain");
     if (json_array_size(findings) > 0)

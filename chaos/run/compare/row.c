@@ -6,6 +6,7 @@
 
 #include <ctype.h>
 
+#include "chaos/base/os/option.h"
 #include "chaos/base/os/program_supervisor.h"
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/json_get.h"
@@ -132,15 +133,13 @@ static const char *data_advice(const struct outcome *outcome)
 {
     if (measure(outcome, METRIC_LOST_UPDATES).least > 0)
         return "Look at the overwritten writes on the run's page. Before you write an item in "
-               "another "
-               "Region, wait until that Region has its earlier writes.";
+               "another Region, wait until that Region has its earlier writes.";
     if (measure(outcome, METRIC_RPO_COUNT).least > 0)
         return "Look at the lost writes on the run's page. An eventual table loses those that have "
                "not replicated; a check finds them in $TIDEMARK_LOST.";
     if (outcome->failover.bad_writes > 0 || outcome->users.bad > 0)
-        return "Look at how the program retries. A write that fails or times out may or may not "
-               "have "
-               "taken effect, so retry it with the same id.";
+        return "If the data is wrong, look at the program's retries. A write that fails or times "
+               "out may still have taken effect, so retry it with the same id.";
     return NULL;
 }
 
@@ -262,6 +261,10 @@ static json_t *warnings_of(const struct outcome *outcome, const struct row_outag
                                   json_sprintf("%s%s%s", json_get_text(note, "text"),
                                                json_get_text(note, "advice") != NULL ? " " : "",
                                                json_get_text_or(note, "advice", "")));
+        else if (!outcome->warned &&
+                 option_is_among(json_get_text(note, "code"),
+                                 bytes_literal("torn|resurrected|granted_twice")))
+            json_array_append(warnings, json_object_get(note, "text"));
         else if (note_has(note, "code", "unlimited")) /* the row has the counts */
             json_array_append_new(warnings,
                                   json_string("No threshold covers the lost or overwritten writes. "
@@ -271,10 +274,10 @@ static json_t *warnings_of(const struct outcome *outcome, const struct row_outag
             json_array_append_new(warnings, sentence_of(json_get_text(note, "text")));
     if (outage->fails_connects && outcome->evidence->fault_count > 0 &&
         !has_used_endpoint(&outcome->history))
-        json_array_append_new(warnings,
-                              json_string("Connecting could not fail, because the program "
-                                          "used the front door that all Regions share. Add "
-                                          "`--sandbox`, and set no endpoint."));
+        json_array_append_new(
+            warnings,
+            json_string("Connecting could not fail, because the program used the front door that "
+                        "all Regions share. Add `--sandbox`, and set no endpoint."));
     return warnings;
 }
 

@@ -267,7 +267,7 @@ static void put_finding(struct page *page, const json_t *finding, enum explore_l
 }
 
 static const struct overview_verdict banners[] = {
-    [EXPLORE_PASS] = {"good", "✓ No run failed"},
+    [EXPLORE_PASS] = {"good", "✓ No new finding"},
     [EXPLORE_FINDING] = {"bad", "✗ A fault breaks the program"},
     [EXPLORE_NO_VERDICT] = {"doubt", "? No verdict"}};
 

@@ -33,6 +33,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `explore` (search.py) times the runs of a search beside the program alone.
 `narrowing` (search.py) times the search of a suite with three bugs, beside the suite alone.
 `narrowing-go` (search.py) does that for one Go package of 100 tests.
+`outages` (outages.py) times a drill of eight outages at once, beside the longest alone.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
@@ -81,6 +82,7 @@ import metrics
 import moves
 import neighbours
 import on_demand
+import outages
 import peer_tls
 import queues
 import realistic
@@ -365,6 +367,9 @@ class Bench:
     def narrowing_go(self) -> list[Verdict]:
         return search.narrowing_go(self.options.beside)
 
+    def outages(self) -> list[Verdict]:
+        return outages.measure()
+
     def bulk(self) -> list[Verdict]:
         return bulk.bulk()
 
@@ -437,7 +442,7 @@ COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
-         "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day")
+         "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day", "outages")
 
 
 def read_options() -> argparse.Namespace:

@@ -274,8 +274,7 @@ static void print_overview(FILE *to)
             option_list_command(row->form, row->summary, &text);
     }
     fprintf(to,
-            "%s\n`tidemark help COMMAND` or `tidemark COMMAND -h` has its verbs and options.\n"
-            "Most commands take --control URL, which names the cluster, and --json.\n"
+            "%s\n`tidemark help COMMAND` has its options. Most take --control URL and --json.\n"
             "Exit code, unless that help says otherwise: 0 done, 1 failed, 2 not understood.\n",
             buf_text(&text));
 }

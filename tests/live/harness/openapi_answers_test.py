@@ -293,6 +293,7 @@ class Answers(unittest.TestCase):
         failing = self.file("failing.yaml", {**SCENARIO, "workload": {"rate": "100/s"}, "expect": {"rpo_count": ">0"}})
         for schema, *arguments in (("SimOutput", "sim", "--scenario", failing),
                                    ("ShardOutput", "sim", "--scenario", failing, "--shard", "1/1", "--out", "shards"),
+                                   ("Comparison", "compare", *[f"runs/short/{run['time']}"] * 2),
                                    ("MergeOutput", "merge", "shards"), ("VersionOutput", "version")):
             self.check.component(schema, json.loads(self.tidemark(*arguments, "--json")))
 

@@ -43,11 +43,14 @@ class Run:
             json.dump({**self.scenario, **more}, file)
 
     def chaos(self, *words):
-        """The exit code, and the verdict's lines with all that went to standard error."""
+        """The exit code, and the verdict on one line with all that went to standard error."""
         done = subprocess.run([TIDEMARK, "chaos", *words], cwd=self.folder, text=True, capture_output=True,
                               env={**os.environ, "PYTHONPATH": HERE, "TIDEMARK_BUILD": os.path.abspath(BUILD)},
                               timeout=6 * DEADLINE, check=False)
-        return done.returncode, re.match(r".*(\n  .*)*", done.stdout)[0] + done.stderr
+        verdict = re.match(r".*(\n  .*)*", done.stdout)[0]
+        if words[0] == "run" and "\nown: " in done.stdout:  # it prints the whole report, and saves the brief form
+            verdict = "own: " + notes.of_run(f"{self.folder}/{words[words.index('--out') + 1]}")["verdict"]
+        return done.returncode, " ".join(verdict.split()) + done.stderr
 
     def report(self, out="out"):
         report = notes.of_run(f"{self.folder}/{out}")

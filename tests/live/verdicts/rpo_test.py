@@ -116,7 +116,8 @@ class Wording(unittest.TestCase):
         command("wait", "converged")
         report, told, answer = command("report", "--json"), command("rpo"), command("rpo", "--json")
         self.assertRegex(told, r'lost so far: 0 acknowledged writes\noverwritten so far: 1 acknowledged write\n.*"a"')
-        self.assertEqual(told.splitlines()[-1], "Lost 0 writes. Overwritten 1.")
+        self.assertEqual(told.splitlines()[-2:],
+                         ["Lost 0 writes. Overwritten 1.", notes.one(report, "overwritten_when", during=1)["text"]])
         self.assertEqual(answer["summary"], report["summary"][2])
         self.assertEqual(notes.one(answer, "overwritten_items", keys=["a"]), notes.one(report, "overwritten_items"))
         self.assertEqual((answer["lost"], [write["region"] for write in answer["overwritten"]]), ([], [USA]))

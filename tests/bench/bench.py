@@ -442,7 +442,8 @@ COST_PARTS = ("cost", *cost.PARTS)
 PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "door", "homes", "demand", "reset", "dax",
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
-         "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day", "outages")
+         "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
+         "outages")
 
 
 def read_options() -> argparse.Namespace:

@@ -457,12 +457,18 @@ static void write_scenario(void *plan, const struct row_outage *outage, uint64_t
     drill_write_scenario(plan, outage_of(outage), seed, to);
 }
 
-static json_t *settings_of(const struct drill_plan *plan)
+static json_t *settings_of(const struct arguments *arguments)
 {
+    const struct drill_plan *plan = &arguments->plan;
     struct buf words cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < plan->thresholds.count; i++)
-        buf_printf(&words, " --%s %s", scenario_metric_info(plan->thresholds.at[i].metric)->option,
-                   plan->thresholds.at[i].value);
+    for (uint32_t i = 0; i < plan->thresholds.count; i++) {
+        const struct threshold *threshold = &plan->thresholds.at[i];
+        bool judged = false;
+        for (uint32_t j = 0; j < arguments->outage_count; j++)
+            judged |= drill_judges(outage_of(arguments->outages[j]), threshold->metric);
+        buf_printf(&words, " --%s %s%s", scenario_metric_info(threshold->metric)->option,
+                   threshold->value, judged ? "" : " (not judged in these outages)");
+    }
     buf_printf(&words, "%s%s", plan->routed ? " --routed" : "",
                plan->no_failover ? " --no-failover" : "");
     json_each(table, plan->no_failover_tables)
@@ -480,7 +486,7 @@ static json_t *settings_of(const struct drill_plan *plan)
 static enum outcome_exit play_all(struct arguments *arguments, const char *directory,
                                   struct buf *error)
 {
-    json_t *settings cleanup(json_release) = settings_of(&arguments->plan);
+    json_t *settings cleanup(json_release) = settings_of(arguments);
     const struct series_options series = {
         .outages = arguments->outages,
         .outage_count = arguments->outage_count,

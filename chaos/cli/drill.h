@@ -49,6 +49,8 @@ struct drill_plan {
 /* drill_scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
 void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
                           uint64_t seed, struct buf *to);
+/* Whether a threshold on this measurement applies in the outage. */
+bool drill_judges(const struct drill_outage *outage, enum scenario_metric metric);
 /* Returns the length of that scenario's phases, without the wait for the program. */
 uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage);
 

@@ -48,6 +48,16 @@ const struct drill_outage drill_outages[DRILL_OUTAGE_COUNT] = {
 
 /* ---- Thresholds ---- */
 
+bool drill_judges(const struct drill_outage *outage, enum scenario_metric metric)
+{
+    if (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK)
+        return outage->move == DRILL_MUST_MOVE;
+    bool of_rpo = metric == METRIC_RPO_COUNT || metric == METRIC_RPO_TIME ||
+                  scenario_metric_is_stranded(metric) || metric == METRIC_AT_RISK_COUNT ||
+                  metric == METRIC_AT_RISK_TIME;
+    return !of_rpo || outage->row.judges_rpo;
+}
+
 /* Returns the comparison of a measurement's option, or a list of several. Without the option, it
  * returns `otherwise`, which may be NULL. */
 static json_t *given(const struct drill_plan *plan, enum scenario_metric metric,
@@ -68,7 +78,7 @@ static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_o
 {
     bool has_rules = json_object_get(plan->parts, "homes") != NULL;
     bool has_service = json_object_get(plan->parts, "service") != NULL;
-    bool moves = outage->move == DRILL_MUST_MOVE, rpo = outage->row.judges_rpo;
+    bool moves = outage->move == DRILL_MUST_MOVE;
     bool disk = outage == &drill_outages[DRILL_DESTROYED];
     const struct {
         enum scenario_metric metric;
@@ -77,18 +87,19 @@ static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_o
     } rows[] = {
         {METRIC_ROUTED, plan->routed, json_true()},
         {METRIC_STRAYS, has_rules, given(plan, METRIC_STRAYS, "<=0")},
-        {METRIC_TAKEOVER, moves && plan->of_home, given(plan, METRIC_TAKEOVER, ">=0s")},
+        {METRIC_TAKEOVER, plan->of_home, given(plan, METRIC_TAKEOVER, ">=0s")},
         {METRIC_USER_OUTAGE, has_service, given(plan, METRIC_USER_OUTAGE, ">=0s")},
         {METRIC_BOTH_WROTE, true, given(plan, METRIC_BOTH_WROTE, NULL)},
-        {METRIC_FAILBACK, moves, given(plan, METRIC_FAILBACK, NULL)},
+        {METRIC_FAILBACK, true, given(plan, METRIC_FAILBACK, NULL)},
         {METRIC_FAILOVER, true, given(plan, METRIC_FAILOVER, NULL)},
         {METRIC_ERROR_SPAN, true, given(plan, METRIC_ERROR_SPAN, NULL)},
         {METRIC_UNRETRIED, true, given(plan, METRIC_UNRETRIED, NULL)},
         /* A Region that keeps its disk loses nothing in the end, so judge the outage itself. */
-        {disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT, rpo, given(plan, METRIC_RPO_COUNT, NULL)},
-        {disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, rpo, given(plan, METRIC_RPO_TIME, NULL)},
-        {METRIC_AT_RISK_COUNT, rpo, given(plan, METRIC_AT_RISK_COUNT, NULL)},
-        {METRIC_AT_RISK_TIME, rpo, given(plan, METRIC_AT_RISK_TIME, NULL)},
+        {disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT, true,
+         given(plan, METRIC_RPO_COUNT, NULL)},
+        {disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, true, given(plan, METRIC_RPO_TIME, NULL)},
+        {METRIC_AT_RISK_COUNT, true, given(plan, METRIC_AT_RISK_COUNT, NULL)},
+        {METRIC_AT_RISK_TIME, true, given(plan, METRIC_AT_RISK_TIME, NULL)},
         {METRIC_MISSING, true, given(plan, METRIC_MISSING, NULL)},
     };
     json_t *thresholds = json_object();
@@ -96,7 +107,7 @@ static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_o
         const struct metric_info *info = scenario_metric_info(rows[i].metric);
         json_t *threshold cleanup(json_decrefp) = rows[i].threshold;
         json_t *by_table cleanup(json_decrefp) = json_object();
-        if (threshold == NULL || !rows[i].applies)
+        if (threshold == NULL || !rows[i].applies || !drill_judges(outage, rows[i].metric))
             continue;
         json_each(table, plan->tables)
             json_object_set(by_table, json_string_value(table), threshold);

@@ -10,19 +10,25 @@
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 
-/* Returns the number of calls for each id of one fault. The caller's. */
+/* Returns the number of calls for each id of one fault. The caller's. A late write's count includes
+ * the calls that depend on another Region, because a new bug there is a read and not a write. */
 static json_t *count_calls(const struct trace *trace, unsigned kinds)
 {
     struct buf id cleanup(buf_deinit) = {0};
     json_t *counts = json_object();
+    json_int_t crossing_count = 0;
+    calls_each(call, trace)
+        crossing_count += call->crosses;
     calls_each(call, trace) {
         for (enum request_fault kind = 0; kind < REQUEST_FAULT_COUNT; kind++) {
             if (((call->fits & kinds) >> kind & 1) == 0)
                 continue;
             buf_reset(&id);
             story_write_id(kind, call->shape, &id);
-            json_object_set_new(counts, buf_text(&id),
-                                json_integer(json_get_integer(counts, buf_text(&id)) + 1));
+            json_int_t count = json_get_integer(counts, buf_text(&id));
+            if (count == 0 && request_fault_lags(kind))
+                count = crossing_count;
+            json_object_set_new(counts, buf_text(&id), json_integer(count + 1));
         }
     }
     return counts;

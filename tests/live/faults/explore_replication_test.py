@@ -9,6 +9,7 @@ import time
 import uuid
 import warnings
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 
 import boto3
@@ -145,6 +146,18 @@ class Searches(StruckCalls):
             put(self.usa, "a")
         report = self.search(test, strict=True)
         self.assertEqual((report["coverage"]["met"], report["untried"]), (4, 0))
+
+    def test_an_accepted_late_write_does_not_hide_a_new_read(self):
+        def test(read=lambda: True):
+            put(self.usa, "a")
+            assert has(self.europe, "a") and read()
+        accept = Path(self.enterContext(tempfile.TemporaryDirectory()), "accepted")
+        ids = [found["id"] for found in self.failure(test).answer["findings"]]
+        accept.write_text("".join(f"{each} * [calls=2]\n" for each in ids))
+        self.search(lambda: test(lambda: has(self.usa, "a")), accept=accept, lag_ms=LONG)
+        for read in lambda: has(self.europe, "a"), lambda: scan(self.europe):
+            findings = self.failure(partial(test, read), accept=accept).answer["findings"]
+            self.assertEqual([found["id"] for found in findings], ids)
 
     # ---- The plan
 

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/explore/accept.h"
 #include "chaos/explore/report_internal.h"
@@ -70,5 +71,8 @@ bool accept_file_extend(const char *path, const json_t *report, struct buf *erro
     if (count > 0 && !append(path, bytes_make(text.at + old_len, text.len - old_len)))
         return text_fail(error, "--write-accept %s: %s", path, strerror(errno));
     fprintf(stderr, "tidemark: added %s to %s\n", text_counted(count, "line").text, path);
+    if (json_has_text(report, "ended_by", "time"))
+        fprintf(stderr, "tidemark: the file may lack findings, because the time ran out: search "
+                        "again with a higher --time\n");
     return true;
 }

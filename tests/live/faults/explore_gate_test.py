@@ -49,6 +49,11 @@ class Programs(Gate):
         self.search(0, shell("reads 3"), *STALE, *WRITE)
         self.assertRegex(self.text, r"matched nothing: \S+ \* \[calls=2\]")
 
+    def test_a_file_that_the_time_cut_short_gets_a_warning(self):
+        for status, time in (3, "1ms"), (1, "10m"):
+            self.search(status, shell("reads 1"), *STALE, *WRITE, "--time", time, "--quiet")
+            self.assertEqual("may lack findings" in self.progress, status == 3)
+
     def test_a_count_that_varies_is_not_written(self):
         self.search(1, shell("echo >>runs; reads $(wc -l <runs)"), *STALE, *WRITE)
         self.assertRegex(self.accepted.read_text(), r"\Astale-read@\w+ \*\n\Z")

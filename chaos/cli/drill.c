@@ -409,9 +409,25 @@ static bool may_be_home(const struct config *config, uint16_t region)
     return (homes & home_region_bit(region)) != 0;
 }
 
-static bool check_thresholds(const struct drill_plan *plan, const struct config *config,
+/* Refuses a threshold that no chosen outage judges, because it could not fail the drill. */
+static bool check_judged(const struct arguments *arguments, enum scenario_metric metric,
+                         struct buf *error)
+{
+    for (uint32_t i = 0; i < arguments->outage_count; i++)
+        if (drill_judges(outage_of(arguments->outages[i]), metric))
+            return true;
+    buf_printf(error, "--%s judges none of these outages: leave it out, or add one of",
+               scenario_metric_info(metric)->option);
+    for (uint32_t i = 0, count = 0; i < DRILL_OUTAGE_COUNT; i++)
+        if (drill_judges(&drill_outages[i], metric))
+            buf_printf(error, "%s %s", count++ > 0 ? "," : "", drill_outages[i].row.name);
+    return false;
+}
+
+static bool check_thresholds(const struct arguments *arguments, const struct config *config,
                              struct buf *error)
 {
+    const struct drill_plan *plan = &arguments->plan;
     if (plan->routed && json_object_size(config->homes) == 0)
         return text_fail(error, "--routed needs home rules: add --cluster FILE");
     for (uint32_t i = 0; i < plan->thresholds.count; i++) {
@@ -429,6 +445,8 @@ static bool check_thresholds(const struct drill_plan *plan, const struct config 
         if (config->service.settings.regions == 0 &&
             (metric == METRIC_USER_OUTAGE || metric == METRIC_BOTH_WROTE))
             return text_fail(error, "--%s needs --service", option);
+        if (!check_judged(arguments, metric, error))
+            return false;
     }
     return true;
 }
@@ -457,18 +475,12 @@ static void write_scenario(void *plan, const struct row_outage *outage, uint64_t
     drill_write_scenario(plan, outage_of(outage), seed, to);
 }
 
-static json_t *settings_of(const struct arguments *arguments)
+static json_t *settings_of(const struct drill_plan *plan)
 {
-    const struct drill_plan *plan = &arguments->plan;
     struct buf words cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < plan->thresholds.count; i++) {
-        const struct threshold *threshold = &plan->thresholds.at[i];
-        bool judged = false;
-        for (uint32_t j = 0; j < arguments->outage_count; j++)
-            judged |= drill_judges(outage_of(arguments->outages[j]), threshold->metric);
-        buf_printf(&words, " --%s %s%s", scenario_metric_info(threshold->metric)->option,
-                   threshold->value, judged ? "" : " (not judged in these outages)");
-    }
+    for (uint32_t i = 0; i < plan->thresholds.count; i++)
+        buf_printf(&words, " --%s %s", scenario_metric_info(plan->thresholds.at[i].metric)->option,
+                   plan->thresholds.at[i].value);
     buf_printf(&words, "%s%s", plan->routed ? " --routed" : "",
                plan->no_failover ? " --no-failover" : "");
     json_each(table, plan->no_failover_tables)
@@ -486,7 +498,7 @@ static json_t *settings_of(const struct arguments *arguments)
 static enum outcome_exit play_all(struct arguments *arguments, const char *directory,
                                   struct buf *error)
 {
-    json_t *settings cleanup(json_release) = settings_of(arguments);
+    json_t *settings cleanup(json_release) = settings_of(&arguments->plan);
     const struct series_options series = {
         .outages = arguments->outages,
         .outage_count = arguments->outage_count,
@@ -556,7 +568,7 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
                    region_id_name(lost));
         return OUTCOME_UNKNOWN;
     }
-    if (!check_thresholds(plan, &config, error))
+    if (!check_thresholds(arguments, &config, error))
         return OUTCOME_HARNESS;
     const struct config_omission omission = {omitted_keys(arguments, &config),
                                              "--cluster FILE takes such keys too"};

@@ -16,7 +16,7 @@ def seconds_of(outages: str) -> float:
     with tempfile.TemporaryDirectory() as out:
         began = time.perf_counter()
         subprocess.run([TIDEMARK, "drill", "--outages", outages, "--jobs", "8", "--tables", "tables.yaml", "--failover",
-                        "5s", "--rpo", "2s", "--check", "./check.py", "--out", out, "--", "./app.py"],
+                        "5s", "--check", "./check.py", "--out", out, "--", "./app.py"],
                        cwd=APP, capture_output=True, check=True)
         return time.perf_counter() - began
 

@@ -126,6 +126,14 @@ class Options(Case):
             self.assertIn(text, self.tidemark(2, "drill", "--outages", "all", *SHORT, *words, "--", "true").stderr)
         self.assertFalse((self.folder / "runs").exists())
 
+    def test_a_threshold_needs_an_outage_that_it_judges(self):
+        for option, outages, needed in (("--rpo", "hang,lagging", "destroyed"), ("--at-risk", "dns", "destroyed"),
+                                        ("--failback", "errors,slow", "lagging")):
+            words = "--print", "--tables", "tables.yaml", "--cluster", "homes.yaml", option, "2s", "--", "true"
+            self.assertRegex(self.tidemark(2, "drill", "--outages", outages, *words).stderr,
+                             f"{option} judges none .* crash, .*{needed}$")
+            self.tidemark(0, "drill", "--outages", f"{outages},{needed}", *words)
+
     def test_compare_refuses_what_is_no_run(self):
         self.assertIn("two or more", self.tidemark(2, "compare", ".").stderr)
         self.assertIn(". holds no run", self.tidemark(2, "compare", ".", ".").stderr)
@@ -147,8 +155,7 @@ class Rows(Case):
 
     def test_a_program_that_stops_writing_does_not_pass(self):
         for outage, word in ("errors", "quit"), ("isolated", "once"):
-            self.drill(3, outage, *SHORT, "--rpo", "0", "--missing", "9", "--", *WRITE, word)
-            self.assertRegex(self.table["settings"]["thresholds"], r"^--rpo 0 \(not judged.*\) --missing 9$")
+            self.drill(3, outage, *SHORT, "--", *WRITE, word)
             notes.one(notes.of_run(self.folder / "out" / outage), "stopped_writing")
             self.assertEqual(self.junit(), {outage: "skipped", "drill": "error"})
 

@@ -20,7 +20,7 @@ from load import DiskCluster, Verdict, show
 from lib.cluster import BUILD, REGIONS, ApiError
 from lib.strong_check import groups_of
 
-SEEDS, SETTLE_S, SIMULATED_S, REAL_S = 4, 30, 60, 20
+SEEDS, SETTLE_S, SIMULATED_S, REAL_S = 40, 30, 60, 20
 PARTITIONS = 4
 ALL_LINKS: dict[str, object] = {"from": "all", "to": "all"}
 

@@ -4179,7 +4179,7 @@ components:
       properties:
         name: {type: string, description: Its name for `accept`.}
         said: {type: string, description: Its own message.}
-        call_count: {type: integer, description: "Its calls that the finding's fault applies to, if two runs agree."}
+        call_count: {type: integer, description: "The count of calls for its accepted line, if two runs agree."}
 
     SearchFinding:
       description: One run of a search, which stands for all with the same kinds of faults at calls of the same shapes.

@@ -155,7 +155,8 @@ class Rows(Case):
 
     def test_a_program_that_stops_writing_does_not_pass(self):
         for outage, word in ("errors", "quit"), ("isolated", "once"):
-            self.drill(3, outage, *SHORT, "--", *WRITE, word)
+            self.drill(3, outage, *SHORT, "--missing", "9", "--", *WRITE, word)
+            self.assertEqual(self.table["settings"]["thresholds"], "--missing 9")
             notes.one(notes.of_run(self.folder / "out" / outage), "stopped_writing")
             self.assertEqual(self.junit(), {outage: "skipped", "drill": "error"})
 

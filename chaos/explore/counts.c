@@ -11,7 +11,7 @@
 #include "region/api/json/json.h"
 
 /* Returns the number of calls for each id of one fault. The caller's. A late write's count includes
- * the calls that depend on another Region, because a new bug there is a read and not a write. */
+ * the calls that depend on another Region, because a new bug may add only a read. */
 static json_t *count_calls(const struct trace *trace, unsigned kinds)
 {
     struct buf id cleanup(buf_deinit) = {0};

@@ -321,9 +321,9 @@ DOUBT(PERHAPS_CONNECTING, "Table {table} had a pause while an endpoint was unrea
       "program may have been idle, or trying to connect.", "If it was trying, shorten its connect "
       "timeout and its retries. If the table is idle, name the other tables: with `report "
       "--table`, `drill --judge` or `workload.tables`.")
-DOUBT(TABLE_SHARED, "Several Regions took writes to table {table}, which may hide a writer that "
-      "could not connect.", "Give the table home rules that its writes follow, or send "
-      "`x-tidemark-waited` with each request.")
+DOUBT(TABLE_SHARED, "Before the outage, several Regions took writes to table {table}, which may "
+      "hide a writer that could not connect.", "Give the table home rules that its writes follow, "
+      "or send `x-tidemark-waited` with each of its reads and writes.")
 DOUBT(CONNECT_HUNG, "A connect hung, and a write may have waited for it.",
       "Give each client a short connect timeout.")
 DOUBT(WAIT_OF_PARTNER, "The program waited for table {table}, and then wrote both tables in one "
@@ -568,7 +568,7 @@ NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} threshold[|s] cannot be judged")
 NOTE(CHECK_FAILED, VERDICT, "", "{check}: {finding}")
 NOTE(CHECK_UNKNOWN, VERDICT, "", "{check}: {finding}", "<Raise `budgets.checker_seconds`, or use "
      "more keys.{-search}><Read the page's checks.{-other}>")
-NOTE(INCOMPLETE, VERDICT, "", "the list of missing writes is not complete")
+NOTE(INCOMPLETE, VERDICT, "", "the exact number of missing writes is not known")
 NOTE(RUN_FAILED, VERDICT, "", "{why}")
 NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be injected<: {evidence}>")
 NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")

@@ -294,7 +294,8 @@ class Examples(Case):
         self.assertEqual(done.returncode, 1, done)
         for text in done.stdout, page, Path(ROOT, "README.md").read_text():
             self.assertIn("6 of 8 outages passed", text)
-            self.assertRegex(text, f"(?s)Fix first:? +errors.*charged twice: [1-9].*hang.*one connect to {USA}")
+            self.assertRegex(" ".join(text.split()),  # the figures decide where a line wraps
+                             f"Fix first:? errors.*charged twice: [1-9].*hang.*one connect to {USA}")
 
     def test_a_strong_table_home_rules_and_a_service(self):
         shop = Path(ROOT, "chaos/run/example/stacks")

@@ -83,5 +83,43 @@ class Release050(Release030):
     lost_by_kill = 16
 
 
+class Release060(Release030):
+    folder = "runs-0.6.0"
+    lost_by_kill = 18
+
+
+class Drills060(unittest.TestCase):
+    def judge(self, name):
+        """Returns the saved rows, once `compare` and a recheck of each run have given their figures."""
+        self.place = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        with tarfile.open(Path(ROOT, "tests", "fixtures", "drills-0.6.0", f"{name}.tar.xz")) as archive:
+            archive.extractall(self.place)
+        saved = json.loads((self.place / "drill/outages.json").read_text())["rows"]
+        compared = json.loads(subprocess.check_output([TIDEMARK, "compare", "drill", "drill", "--json"], cwd=self.place,
+                                                      timeout=DEADLINE))["rows"]
+        self.assertEqual([row["figures"]["missing"] for row in compared],
+                         [row["figures"]["missing"] for row in saved for _ in range(2)])
+        for row in saved:
+            done = subprocess.run([TIDEMARK, "chaos", "recheck", row["folder"], "--out", row["name"]], cwd=self.place,
+                                  capture_output=True, timeout=DEADLINE, check=False)
+            self.assertEqual(done.returncode, row["exit_code"], done)
+            figures = notes.of_run(self.place / row["name"])["figures"]
+            self.assertEqual({name: figures[name] for name in row["figures"]}, row["figures"])
+        return saved
+
+    def test_a_program(self):
+        rows = self.judge("program")
+        self.assertEqual([(row["name"], row["exit_code"]) for row in rows], [("crash", PASS), ("destroyed", WRONG)])
+        for row in rows:
+            truth = json.loads((self.place / row["folder"] / "exec.log").read_text())
+            lost = set(truth["lost"]) - {f"order-{truth['writes'] - 1}"}  # it still lagged when the program looked
+            self.assertEqual({key for key, *_ in lost_writes(self.place / row["name"])}, lost)
+            self.assertAlmostEqual(row["figures"]["failover"], truth["failover"], delta=truth["failover"] * TOLERANCE)
+
+    def test_a_service(self):
+        row, = self.judge("service")
+        self.assertEqual((row["exit_code"], row["figures"]["lost_updates"]), (PASS, 15))
+
+
 if __name__ == "__main__":
     main()

@@ -10,7 +10,7 @@ int main(int argc, char **argv)
     argp_program_version = "tidemark " TIDEMARK_VERSION;
 #ifdef TIDEMARK_PLANTED /* sim has the option itself */
     if (argc > 1 && strcmp(argv[1], "sim") != 0 && !plant_take(&argc, argv))
-        return terminal_refuse("--plant: there is no such bug");
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--plant: there is no such bug");
 #endif
     return command_line_run(argc, argv);
 }

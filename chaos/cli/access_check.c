@@ -18,7 +18,8 @@ enum { CLUSTER_ANSWER_MS_MAX = 15000 };
 int access_command(struct invocation *invocation)
 {
     (void)invocation;
-    return terminal_refuse("expected tidemark access check FILE, or tidemark access watch");
+    return terminal_refuse(REFUSAL_BAD_USAGE,
+                           "expected tidemark access check FILE, or tidemark access watch");
 }
 
 /* ---- The key schemas ---- */
@@ -40,7 +41,8 @@ static bool keys_of_files(const struct invocation *invocation, json_t **ret_keys
             key_report_schema(plan->name, plan->shape.schema, plan->strong);
         json_array_extend(*ret_keys, own);
     }
-    terminal_print_lines(buf_view(&error));
+    if (!good)
+        terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     return good;
 }
 
@@ -106,10 +108,8 @@ static int check_file(const struct invocation *invocation, const char *path)
     json_t *keys cleanup(json_release) = NULL;
     bool of_files = invocation->sources.tables != NULL;
     if (!read_file(path, &content, &error) ||
-        !patterns_read(path, buf_view(&content), &patterns, &error)) {
-        terminal_print_lines(buf_view(&error));
-        return EXIT_USAGE;
-    }
+        !patterns_read(path, buf_view(&content), &patterns, &error))
+        return terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     if (of_files ? !keys_of_files(invocation, &keys)
                  : !invocation->no_cluster && !keys_of_cluster(invocation, &keys))
         return EXIT_USAGE;
@@ -129,6 +129,6 @@ static int check_file(const struct invocation *invocation, const char *path)
 int access_check_command(struct invocation *invocation)
 {
     if (invocation->words.count != 3)
-        return terminal_refuse("expected tidemark access check FILE");
+        return terminal_refuse(REFUSAL_BAD_USAGE, "expected tidemark access check FILE");
     return check_file(invocation, invocation->words.at[2]);
 }

@@ -127,10 +127,11 @@ int access_watch_command(struct invocation *invocation)
     if (invocation->words.count != 2 ||
         (program != NULL && (*program == NULL || invocation->wait != NULL)))
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "expected tidemark access watch, with either --for TIME or -- COMMAND");
     if (invocation->wait != NULL) {
         if (!value_time(bytes_text(invocation->wait), &duration_ns) || duration_ns > UINT64_MAX / 2)
-            return terminal_refuse("--for: expected a time such as 90s or 10m");
+            return terminal_refuse(REFUSAL_BAD_VALUE, "--for: expected a time such as 90s or 10m");
         watch.end_ns = uv_hrtime() + duration_ns;
     }
     return run(&watch, program);

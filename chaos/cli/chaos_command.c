@@ -347,6 +347,7 @@ static int run_or_share(const struct arguments *arguments)
     const struct publish *publish = &arguments->publish;
     if (arguments->shard.count > 0 && (publish->title != NULL || publish->markdown != NULL))
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "a shard has no verdict: give --title and --markdown to `tidemark merge`");
     if (!publish_prepare(publish))
         return EXIT_USAGE;

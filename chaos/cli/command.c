@@ -68,6 +68,14 @@ struct fetch {
     bool done;
 };
 
+static void pass_refusal_on(const json_t *body)
+{
+    const char *message = json_get_text_or(body, "error", COMMAND_FOREIGN_ANSWER);
+    const struct phrase foreign = refusal_code(REFUSAL_FOREIGN_RESPONSE);
+    fprintf(stderr, "tidemark: %s\n", message);
+    terminal_keep_refusal(json_get_text_or(body, "code", foreign.text), message);
+}
+
 static void on_answer(void *context, const struct http_answer *answer)
 {
     struct fetch *fetch = context;
@@ -89,13 +97,12 @@ static void on_answer(void *context, const struct http_answer *answer)
     if (good)
         terminal_print_lines(http_answer_header(answer, "x-tidemark-note"));
     else if (answer->status == 0)
-        fprintf(
-            stderr,
-            "tidemark: no cluster answers at %s (%s): start one with `tidemark up`, or name its "
-            "control address with --control or TIDEMARK_CONTROL\n",
-            fetch->control, answer->failure);
+        terminal_refuse(REFUSAL_NO_CLUSTER,
+                        "no cluster answers at %s (%s): start one with `tidemark up`, or name its "
+                        "control address with --control or TIDEMARK_CONTROL",
+                        fetch->control, answer->failure);
     else
-        fprintf(stderr, "tidemark: %s\n", json_get_text_or(json, "error", COMMAND_FOREIGN_ANSWER));
+        pass_refusal_on(json);
 }
 
 static void ask_progress(uv_timer_t *timer);
@@ -166,11 +173,10 @@ json_t *command_fetch(const struct command_request *request, const char *method,
     if (command_find_address(named, fetch.control))
         exchange(&fetch, method, path, body);
     else if (!request->quiet)
-        fprintf(
-            stderr,
-            "tidemark: '%s' is no control address: expected HOST:PORT or http://HOST:PORT, such "
-            "as " DEFAULT_CONTROL "\n",
-            named);
+        terminal_refuse(REFUSAL_BAD_VALUE,
+                        "'%s' is no control address: expected HOST:PORT or http://HOST:PORT, such "
+                        "as " DEFAULT_CONTROL,
+                        named);
     if (request->reply != NULL)
         *request->reply = fetch.reply;
     return fetch.answer;
@@ -272,9 +278,8 @@ bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint6
     return invocation->request.wait_ms <= max_ms;
 }
 
-int command_refuse_word(const char *expected, const char *came)
+int command_refuse_word(enum refusal refusal, const char *expected, const char *came)
 {
-    fprintf(stderr, "tidemark: expected %s; came '%s'. `tidemark help` tells more.\n", expected,
-            came);
-    return EXIT_USAGE;
+    return terminal_refuse(refusal, "expected %s; came '%s'. `tidemark help` tells more.", expected,
+                           came);
 }

@@ -131,7 +131,7 @@ void command_print_text(const struct buf *text);
 bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint64_t max_ms);
 #define COMMAND_TIMEOUT_REFUSAL "--timeout: expected a time such as 500ms or 30s, at most 1h"
 /* Says what was expected in place of a word, and returns EXIT_USAGE. */
-int command_refuse_word(const char *expected, const char *came);
+int command_refuse_word(enum refusal refusal, const char *expected, const char *came);
 
 /* Reads a TIME of a command's form: whole milliseconds, with or without a unit, up to an hour. */
 bool command_read_ms(const char *word, uint64_t *ret);

@@ -130,7 +130,7 @@ static int take_word(struct invocation *invocation, int index)
     const char *word = invocation->words.at[index];
     uint64_t number = 0;
     if (type->allowed != NULL ? !type->allowed(word) : !command_read_ms(word, &number))
-        return command_refuse_word(type->expected, word);
+        return command_refuse_word(REFUSAL_BAD_VALUE, type->expected, word);
     json_object_set_new(invocation->values, buf_text(&name),
                         type->allowed != NULL ? json_string(word)
                                               : json_integer((json_int_t)number));
@@ -151,13 +151,14 @@ static int refuse_form(const struct invocation *invocation, const char *verb, in
     else
         write_forms(head, 0, ", or tidemark ", &form);
     if (index < words->count)
-        return command_refuse_word(buf_text(&form), words->at[index]);
-    fprintf(stderr, "tidemark: an argument is missing: expected %s, came tidemark",
-            buf_text(&form));
+        return command_refuse_word(REFUSAL_BAD_USAGE, buf_text(&form), words->at[index]);
+    struct buf came cleanup(buf_deinit) = {0};
     for (int i = 0; i < words->count; i++)
-        fprintf(stderr, " %s", words->at[i]);
-    fputs(". `tidemark help` tells more.\n", stderr);
-    return EXIT_USAGE;
+        buf_printf(&came, " %s", words->at[i]);
+    return terminal_refuse(
+        REFUSAL_BAD_USAGE,
+        "an argument is missing: expected %s, came tidemark%s. `tidemark help` tells more.",
+        buf_text(&form), buf_text(&came));
 }
 
 /* Checks the words against the row's form, and fills `values`. Returns an exit code. */
@@ -308,14 +309,15 @@ static int refuse_unknown(const char *word)
 {
     struct buf names cleanup(buf_deinit) = {0};
     if (strcmp(word, "lost") == 0) /* the name of the route, the file and the helpers' method */
-        return terminal_refuse("there is no command 'lost': `tidemark rpo` lists the lost, "
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "there is no command 'lost': `tidemark rpo` lists the lost, "
                                "stranded and overwritten writes");
     buf_append_text(&names, "one of ");
     for (const struct command *row = command_table; row->form != NULL; row++)
         if (row == find_name(form_word(row, 0)))
             buf_printf(&names, "%.*s, ", (int)form_word(row, 0).len, row->form);
     buf_append_text(&names, "help");
-    return command_refuse_word(buf_text(&names), word);
+    return command_refuse_word(REFUSAL_BAD_USAGE, buf_text(&names), word);
 }
 
 /* ---- Dispatch ---- */
@@ -385,7 +387,7 @@ static int run_with_shared_options(const struct command *known, int argc, char *
     const char *name = invocation.words.count > 0 ? invocation.words.at[0] : "";
     if (*name == 0 || strcmp(name, "help") == 0) {
         print_overview(*name != 0 ? stdout : stderr);
-        return *name != 0 ? EXIT_DONE : EXIT_USAGE;
+        return *name != 0 ? EXIT_DONE : terminal_refuse(REFUSAL_BAD_USAGE, "expected a command");
     }
     int code = shared_options_check(&invocation);
     if (code != EXIT_DONE)

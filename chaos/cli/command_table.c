@@ -53,7 +53,7 @@ static int range_split_command(struct invocation *invocation)
         json_pack("{s:O}", "table", json_object_get(invocation->values, "TABLE"));
     if (invocation->key != NULL &&
         json_object_set_new(json, "key", json_string(invocation->key)) != 0)
-        return command_refuse_word("a partition key in UTF-8", invocation->key);
+        return command_refuse_word(REFUSAL_BAD_VALUE, "a partition key in UTF-8", invocation->key);
     char *body cleanup(text_release) = json_dumps(json, JSON_COMPACT);
     return command_send(invocation, body, NULL);
 }

@@ -10,13 +10,14 @@ int compare_command(struct invocation *invocation)
     const struct option_words *words = &invocation->words;
     struct buf error cleanup(buf_deinit) = {0};
     if (words->count < 3)
-        return terminal_refuse("compare takes the folders of two or more drills or runs");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "compare takes the folders of two or more drills or runs");
     if (!publish_prepare(&invocation->publish))
         return EXIT_USAGE;
     json_t *comparison cleanup(json_decrefp) = compare_folders(
         words->at + 1, (uint32_t)words->count - 1, invocation->publish.title, &error);
     if (comparison == NULL)
-        return terminal_refuse(buf_text(&error));
+        return terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     comparison_print(comparison, invocation->json);
     bool written =
         comparison_publish(comparison, &invocation->publish) &&

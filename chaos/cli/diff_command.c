@@ -65,9 +65,10 @@ int diff_command(struct invocation *invocation)
 {
     static const char *const names[] = {"table", "a", "b"};
     if (invocation->words.count != 4)
-        return terminal_refuse("expected tidemark diff TABLE A B, where A and B are Regions");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark diff TABLE A B, where A and B are Regions");
     if (!command_read_wait(invocation, DIFF_TIME_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
-        return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
+        return terminal_refuse(REFUSAL_BAD_VALUE, COMMAND_TIMEOUT_REFUSAL);
     struct buf path cleanup(buf_deinit) = {0};
     buf_printf(&path, "/v1/diff?limit=%" PRIu64 "&timeout_ms=%" PRIu64, invocation->limit,
                invocation->request.wait_ms);

@@ -157,6 +157,9 @@ static const char *write_help(struct buf *to)
 
 /* ---- Options ---- */
 
+/* Prints a refusal, and is false. A function that fills `error` leaves the code to its caller. */
+#define refuse(refusal, ...) (terminal_refuse(refusal, __VA_ARGS__), false)
+
 static bool check_time(const char *option, const char *time, struct buf *error)
 {
     uint64_t ns;
@@ -169,16 +172,17 @@ static const struct drill_outage *outage_of(const struct row_outage *row)
     return container_of(row, const struct drill_outage, row);
 }
 
-static bool read_outages(struct arguments *arguments, struct buf *error)
+static bool read_outages(struct arguments *arguments)
 {
     const struct drill_plan *plan = &arguments->plan;
     uint32_t chosen =
         plan->outages != NULL ? 0 : 1U << (plan->disk ? DRILL_DESTROYED : DRILL_CRASH);
     char *names cleanup(text_release) = plan->outages != NULL ? xstrdup(plan->outages) : NULL;
-    if (names == NULL && (arguments->jobs > 1 || arguments->repeat > 1 || arguments->json))
-        return text_fail(error, "--jobs, --repeat and --json need --outages");
+    if (names == NULL && (arguments->jobs > 1 || arguments->repeat > 1))
+        return refuse(REFUSAL_CONFLICTING_OPTIONS, "--jobs and --repeat need --outages");
     if (names != NULL && plan->disk)
-        return text_fail(error, "leave out --disk: it is the outage `destroyed`");
+        return refuse(REFUSAL_CONFLICTING_OPTIONS,
+                      "leave out --disk: it is the outage `destroyed`");
     for (char *rest = names, *name; (name = strsep(&rest, ",")) != NULL;) {
         uint32_t named = 0;
         for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
@@ -188,10 +192,12 @@ static bool read_outages(struct arguments *arguments, struct buf *error)
         chosen |= named;
         if (named != 0)
             continue;
-        buf_printf(error, "--outages: there is no outage '%s'; expected all, or some of ", name);
+        struct buf all cleanup(buf_deinit) = {0};
         for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
-            buf_printf(error, "%s%s", i > 0 ? "," : "", drill_outages[i].row.name);
-        return false;
+            buf_printf(&all, "%s%s", i > 0 ? "," : "", drill_outages[i].row.name);
+        return refuse(REFUSAL_NO_SUCH_OUTAGE,
+                      "--outages: there is no outage '%s'; expected all, or some of %s", name,
+                      buf_text(&all));
     }
     for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
         if (chosen >> i & 1)
@@ -237,8 +243,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
     option_parse(&command, ours, argv, arguments, &words);
     if (words.count > 0 || ours + 1 >= argc ||
         (plan->outages == NULL && (plan->region == NULL || plan->down == NULL)))
-        return text_fail(error, "expected tidemark drill " USAGE_OF_ALL
-                                "\nor tidemark drill " USAGE_OF_ONE);
+        return refuse(REFUSAL_BAD_USAGE,
+                      "expected tidemark drill " USAGE_OF_ALL "\nor tidemark drill " USAGE_OF_ONE);
     json_t *check_text cleanup(json_release) = json_string(plan->check);
     if (plan->check != NULL && json_string_length(check_text) == 0)
         return text_fail(error, "--check: expected a command in UTF-8");
@@ -247,7 +253,8 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
             return text_fail(error, "word %d of the program is not UTF-8", i - ours);
     }
     if (arguments->cluster_file != NULL && arguments->homes != NULL)
-        return text_fail(error, "--cluster has the rules too: leave out --homes and --config");
+        return refuse(REFUSAL_CONFLICTING_OPTIONS,
+                      "--cluster has the rules too: leave out --homes and --config");
     plan->file = arguments->cluster_file != NULL ? arguments->cluster_file : arguments->homes;
     if (plan->mode != NULL && home_mode_find(bytes_text(plan->mode)) == HOME_MODE_COUNT)
         return text_fail(error, "--mode: expected " HOME_MODES_EXPECTED);
@@ -259,7 +266,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
     json_each(table, plan->only_tables)
         if (!table_name_allowed(json_string_value(table)))
             return text_fail(error, "--only-table: expected " TABLE_NAME_EXPECTED);
-    return read_outages(arguments, error) &&
+    return read_outages(arguments) &&
            thresholds_read(arguments->thresholds, &plan->thresholds, error) &&
            read_times(arguments, error);
 }
@@ -378,7 +385,7 @@ static bool apply_options(struct arguments *given, struct config *config, struct
     return (given->regions == NULL || config_set(config, "regions", given->regions, error)) &&
            (!has_tables ||
             drill_fit_tables(plan, plan->outages != NULL && !has_given_regions(given, config),
-                             config, error)) &&
+                             config)) &&
            (given->health == NULL || config_set_health(config, given->health, error)) &&
            (given->routing == NULL || config_set_routing(config, given->routing, error)) &&
            (given->allowed_ports == NULL ||
@@ -389,16 +396,15 @@ static bool apply_options(struct arguments *given, struct config *config, struct
 
 /* ---- The run ---- */
 
-static bool find_lost(const char *name, const struct config *config, uint16_t *ret,
-                      struct buf *error)
+static bool find_lost(const char *name, const struct config *config, uint16_t *ret)
 {
+    struct buf names cleanup(buf_deinit) = {0};
     *ret = region_id_find(bytes_text(name));
     if ((config_region_set(config) & home_region_bit(*ret)) != 0)
         return true;
-    buf_append_text(error, "--lose: expected one of");
     for (uint32_t i = 0; i < config->region_count; i++)
-        buf_printf(error, "%s %s", i == 0 ? "" : ",", region_id_name(config->regions[i]));
-    return false;
+        buf_printf(&names, "%s %s", i == 0 ? "" : ",", region_id_name(config->regions[i]));
+    return refuse(REFUSAL_NO_SUCH_REGION, "--lose: expected one of%s", buf_text(&names));
 }
 
 static bool may_be_home(const struct config *config, uint16_t region)
@@ -410,42 +416,41 @@ static bool may_be_home(const struct config *config, uint16_t region)
 }
 
 /* Refuses a threshold that no chosen outage judges, because it could not fail the drill. */
-static bool check_judged(const struct arguments *arguments, enum scenario_metric metric,
-                         struct buf *error)
+static bool check_judged(const struct arguments *arguments, enum scenario_metric metric)
 {
+    struct buf names cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < arguments->outage_count; i++)
         if (drill_judges(outage_of(arguments->outages[i]), metric))
             return true;
-    buf_printf(error, "--%s judges none of these outages: leave it out, or add one of",
-               scenario_metric_info(metric)->option);
     for (uint32_t i = 0, count = 0; i < DRILL_OUTAGE_COUNT; i++)
         if (drill_judges(&drill_outages[i], metric))
-            buf_printf(error, "%s %s", count++ > 0 ? "," : "", drill_outages[i].row.name);
-    return false;
+            buf_printf(&names, "%s %s", count++ > 0 ? "," : "", drill_outages[i].row.name);
+    return refuse(REFUSAL_THRESHOLD_NOT_JUDGED,
+                  "--%s judges none of these outages: leave it out, or add one of%s",
+                  scenario_metric_info(metric)->option, buf_text(&names));
 }
 
-static bool check_thresholds(const struct arguments *arguments, const struct config *config,
-                             struct buf *error)
+static bool check_thresholds(const struct arguments *arguments, const struct config *config)
 {
     const struct drill_plan *plan = &arguments->plan;
     if (plan->routed && json_object_size(config->homes) == 0)
-        return text_fail(error, "--routed needs home rules: add --cluster FILE");
+        return refuse(REFUSAL_NO_HOME_RULES, "--routed needs home rules: add --cluster FILE");
     for (uint32_t i = 0; i < plan->thresholds.count; i++) {
         enum scenario_metric metric = plan->thresholds.at[i].metric;
         const char *option = scenario_metric_info(metric)->option;
         if (!plan->of_home && (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK))
-            return text_fail(
-                error,
+            return refuse(
+                REFUSAL_NO_HOME_RULES,
                 "--%s needs a rule that gives items their home in %s: add --cluster FILE, or "
                 "judge the service with --user-outage and --both-wrote",
                 option, plan->region);
         if (metric == METRIC_STRAYS && json_object_size(config->homes) == 0 &&
             config->service.settings.regions == 0)
-            return text_fail(error, "--strays needs home rules: add --cluster FILE");
+            return refuse(REFUSAL_NO_HOME_RULES, "--strays needs home rules: add --cluster FILE");
         if (config->service.settings.regions == 0 &&
             (metric == METRIC_USER_OUTAGE || metric == METRIC_BOTH_WROTE))
-            return text_fail(error, "--%s needs --service", option);
-        if (!check_judged(arguments, metric, error))
+            return refuse(REFUSAL_NO_SERVICE, "--%s needs --service", option);
+        if (!check_judged(arguments, metric))
             return false;
     }
     return true;
@@ -495,6 +500,15 @@ static json_t *settings_of(const struct drill_plan *plan)
                      json_sprintf("%llu", (unsigned long long)plan->seed));
 }
 
+/* Prints `error` as a refusal. It is empty if the refusal has been printed already. */
+static enum outcome_exit refuse_with(enum refusal refusal, struct buf *error)
+{
+    if (error->len > 0)
+        terminal_refuse(refusal, "%s", buf_text(error));
+    buf_reset(error);
+    return OUTCOME_HARNESS;
+}
+
 static enum outcome_exit play_all(struct arguments *arguments, const char *directory,
                                   struct buf *error)
 {
@@ -514,18 +528,20 @@ static enum outcome_exit play_all(struct arguments *arguments, const char *direc
         .publish = arguments->publish,
         .quiet = arguments->quiet,
         .json = arguments->json};
-    return series_run(&series, error);
+    enum outcome_exit exit = series_run(&series, error);
+    refuse_with(REFUSAL_CANNOT_WRITE, error);
+    return exit;
 }
 
 static enum outcome_exit play(struct arguments *arguments, struct scenario *scenario,
                               struct bytes written, struct buf *error)
 {
     if (arguments->plan.outages != NULL && !run_check_tables(scenario, error))
-        return OUTCOME_HARNESS;
+        return refuse_with(REFUSAL_BAD_FILE, error);
     char *directory cleanup(text_release) =
         arguments->out != NULL ? xstrdup(arguments->out) : run_retention_add("drill", error);
     if (directory == NULL)
-        return OUTCOME_HARNESS;
+        return refuse_with(REFUSAL_CANNOT_WRITE, error);
     if (arguments->plan.outages != NULL)
         return play_all(arguments, directory, error);
     char *file cleanup(text_release) = text_new("%s/scenario.yaml", directory);
@@ -557,18 +573,17 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
     config.only_regions = arguments->cluster_file == NULL && plan->outages == NULL;
     scenario_init(&scenario);
     if (!publish_prepare(&arguments->publish) || !read_settings(arguments, &config, error) ||
-        !apply_options(arguments, &config, error) ||
-        !find_lost(plan->region, &config, &lost, error))
-        return OUTCOME_HARNESS;
+        !apply_options(arguments, &config, error) || !find_lost(plan->region, &config, &lost))
+        return refuse_with(REFUSAL_BAD_SETTING, error);
     plan->of_home = may_be_home(&config, lost);
     if (!plan->of_home && json_object_size(config.homes) > 0 &&
         config.service.settings.regions == 0) {
-        buf_printf(error,
-                   "unknown: no rule gives an item its home in %s; see `tidemark home --help`",
-                   region_id_name(lost));
+        terminal_refuse(REFUSAL_NO_HOME_RULES,
+                        "unknown: no rule gives an item its home in %s; see `tidemark home --help`",
+                        region_id_name(lost));
         return OUTCOME_UNKNOWN;
     }
-    if (!check_thresholds(arguments, &config, error))
+    if (!check_thresholds(arguments, &config))
         return OUTCOME_HARNESS;
     const struct config_omission omission = {omitted_keys(arguments, &config),
                                              "--cluster FILE takes such keys too"};
@@ -578,7 +593,12 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
             json_object_set_new(set, "mode", json_string(plan->mode));
     write_scenario(plan, arguments->outages[0], plan->seed, &written);
     if (!scenario_read(&scenario, "the drill's scenario", buf_view(&written), error))
+        return refuse_with(REFUSAL_BAD_SETTING, error);
+    /* Check this last, so that --json shows the code of any other mistake. */
+    if (arguments->json && plan->outages == NULL) {
+        terminal_refuse(REFUSAL_CONFLICTING_OPTIONS, "--json needs --outages");
         return OUTCOME_HARNESS;
+    }
     if (!arguments->print) {
         note_short_after(plan, &config, lost);
         return play(arguments, &scenario, buf_view(&written), error);
@@ -596,9 +616,9 @@ int drill_command(int argc, char **argv)
     struct arguments arguments = {
         .plan = {.before = "5s", .after = "15s", .program = json_array()}};
     struct buf error cleanup(buf_deinit) = {0};
-    int code = read_arguments(argc, argv, &arguments, &error) ? (int)drill(&arguments, &error)
-                                                              : EXIT_USAGE;
-    terminal_print_lines(buf_view(&error));
+    enum outcome_exit code = read_arguments(argc, argv, &arguments, &error)
+                                 ? drill(&arguments, &error)
+                                 : refuse_with(REFUSAL_BAD_VALUE, &error);
     free(arguments.plan.outages);
     json_decref(arguments.plan.parts);
     json_decref(arguments.plan.program);
@@ -610,5 +630,5 @@ int drill_command(int argc, char **argv)
     free(arguments.routing);
     free(arguments.allowed_ports);
     sources_deinit(&arguments.sources);
-    return code;
+    return (int)code;
 }

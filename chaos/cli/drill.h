@@ -55,8 +55,7 @@ bool drill_judges(const struct drill_outage *outage, enum scenario_metric metric
 uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage);
 
 /* drill_tables.c fits the plan and the settings to the tables of the files. With `takes_regions`,
- * the cluster gets their Regions. */
-bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config,
-                      struct buf *error);
+ * the cluster gets their Regions. False: it has printed a refusal. */
+bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config);
 
 #endif

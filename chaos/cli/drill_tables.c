@@ -24,8 +24,7 @@ static bool has_replica(const struct table_plan *table, uint16_t region)
 }
 
 /* Puts the lost Region first, because that one is the program's AWS_REGION. */
-static bool take_regions(const struct table_plans *plans, uint16_t lost, struct config *config,
-                         struct buf *error)
+static bool take_regions(const struct table_plans *plans, uint16_t lost, struct config *config)
 {
     bool found = false;
     config->regions[0] = lost;
@@ -36,11 +35,13 @@ static bool take_regions(const struct table_plans *plans, uint16_t lost, struct 
             if (!is_listed(config->regions, config->region_count, table->replicas[i].region))
                 config->regions[config->region_count++] = table->replicas[i].region;
     }
-    return (found && config->region_count > 1) ||
-           text_fail(error,
-                     "no table of these files has a replica %s %s: add one, or name the cluster's "
-                     "Regions with --regions",
-                     found ? "outside" : "in", region_id_name(lost));
+    if (found && config->region_count > 1)
+        return true;
+    terminal_refuse(REFUSAL_NO_REPLICA,
+                    "no table of these files has a replica %s %s: add one, or name the cluster's "
+                    "Regions with --regions",
+                    found ? "outside" : "in", region_id_name(lost));
+    return false;
 }
 
 static void add_witnesses(const struct table_plans *plans, struct config *config)
@@ -74,25 +75,27 @@ static void note_strong(const struct table_plans *plans, uint16_t lost, struct d
     }
 }
 
-bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config,
-                      struct buf *error)
+bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config)
 {
     struct table_plans plans cleanup(plans_deinit);
-    struct buf later cleanup(buf_deinit) = {0}; /* a single run reports mistakes itself */
+    struct buf error cleanup(buf_deinit) = {0};
     uint16_t lost =
         plan->region != NULL ? region_id_find(bytes_text(plan->region)) : config->regions[0];
     plans_init(&plans, takes_regions && lost != REGION_ID_NONE ? lost : config->regions[0],
                &config->accounts);
     const struct table_sources sources = {.tables = config->sources.tables,
                                           .parameters = config->sources.parameters};
-    if (!sources_read(&sources, &plans, plan->outages != NULL ? error : &later))
+    if (!sources_read(&sources, &plans, &error)) {
+        if (plan->outages != NULL) /* a single run reports mistakes itself */
+            terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
         return plan->outages == NULL;
+    }
     takes_regions &= plans.first != NULL;
     if (takes_regions && (plan->region == NULL || lost == REGION_ID_NONE))
         lost = plans.first->replicas[0].region;
     if (plan->region == NULL)
         plan->region = region_id_name(lost);
-    if (takes_regions && !take_regions(&plans, lost, config, error))
+    if (takes_regions && !take_regions(&plans, lost, config))
         return false;
     note_strong(&plans, lost, plan, config);
     if (plan->outages != NULL) {

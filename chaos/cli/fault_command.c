@@ -64,6 +64,7 @@ int link_command(struct invocation *invocation)
     json_t *links cleanup(json_release) = json_pack("[O, O]", link, json_object_get(link, "back"));
     if (links == NULL)
         return terminal_refuse(
+            REFUSAL_FOREIGN_RESPONSE,
             "this cluster is of an earlier release, and has changed one direction only");
     json_object_del(link, "back");
     command_print(invocation, links, render_links);
@@ -112,16 +113,18 @@ int api_command(struct invocation *invocation)
     check(api_fault_find_verb(invocation->words.at[1], &verb));
     uint64_t jitter_ms = 0;
     if (invocation->jitter != NULL && verb != API_FAULT_DELAY)
-        return terminal_refuse("--jitter is for `tidemark api delay` only");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--jitter is for `tidemark api delay` only");
     if (invocation->jitter != NULL && !command_read_ms(invocation->jitter, &jitter_ms))
-        return command_refuse_word("a jitter such as 50ms, at most 1h", invocation->jitter);
+        return command_refuse_word(REFUSAL_BAD_VALUE, "a jitter such as 50ms, at most 1h",
+                                   invocation->jitter);
     if (verb == API_FAULT_DELAY)
         json_object_update_new(body, json_pack("{s:O, s:I}", "delay_ms",
                                                json_object_get(invocation->values, "TIME"),
                                                "jitter_ms", (json_int_t)jitter_ms));
     if (!api_fault_read(verb, body, &why, &fault) ||
         (verb != API_FAULT_HEAL && !check_target(invocation, &fault, &why)))
-        return terminal_refuse(buf_text(&why));
+        return terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&why));
     json_append(body, &text);
     int code = command_send(invocation, buf_text(&text), NULL);
     if (code == EXIT_DONE && why.len > 0)
@@ -170,18 +173,19 @@ int fault_command(struct invocation *invocation)
     const struct option_words *words = &invocation->words;
     struct buf text cleanup(buf_deinit) = {0};
     if (words->count < 2)
-        return terminal_refuse("expected a verb, list or end: `tidemark fault --help` has them");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected a verb, list or end: `tidemark fault --help` has them");
     json_t *body cleanup(json_release) =
         json_pack("{s:o}", "do", word_json(words->at[1], strlen(words->at[1])));
     for (int i = 2; i < words->count; i++) {
         const char *word = words->at[i];
         size_t len = strcspn(word, "=");
         if (word[len] == 0 || json_object_getn(body, word, len) != NULL)
-            return command_refuse_word("KEY=VALUE, with each key once", word);
+            return command_refuse_word(REFUSAL_BAD_VALUE, "KEY=VALUE, with each key once", word);
         const char *value = word + len + 1;
         bool is_list = bytes_is(bytes_make(word, len), "operations");
         if (json_object_setn_new(body, word, len, is_list ? names_json(value) : json_string(value)))
-            return command_refuse_word("text in UTF-8", word);
+            return command_refuse_word(REFUSAL_BAD_VALUE, "text in UTF-8", word);
     }
     json_append(body, &text);
     return send_fault(invocation, "POST", "/v1/faults", buf_text(&text), render_id);
@@ -193,7 +197,8 @@ int fault_end_command(struct invocation *invocation)
     struct buf path cleanup(buf_deinit) = {0};
     /* An empty id, as of a shell's unset variable, must not end all faults. */
     if (words->count > 3 || (words->count == 3 && words->at[2][0] == 0))
-        return command_refuse_word("tidemark fault end [ID]", words->at[words->count - 1]);
+        return command_refuse_word(REFUSAL_BAD_VALUE, "tidemark fault end [ID]",
+                                   words->at[words->count - 1]);
     buf_append_text(&path, "/v1/faults/");
     text_percent_encode(words->count == 3 ? words->at[2] : "", &path);
     return send_fault(invocation, "DELETE", buf_text(&path), "", NULL);
@@ -218,11 +223,13 @@ int request_command(struct invocation *invocation)
     struct buf text cleanup(buf_deinit) = {0};
     enum request_fault kind;
     if (words->count < 2)
-        return terminal_refuse("expected a kind, list or clear: `tidemark help request` has them");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected a kind, list or clear: `tidemark help request` has them");
     if (words->count > 2)
-        return command_refuse_word("tidemark request KIND [OPTION...]", words->at[2]);
+        return command_refuse_word(REFUSAL_BAD_VALUE, "tidemark request KIND [OPTION...]",
+                                   words->at[2]);
     if (!request_fault_parse(bytes_text(words->at[1]), &text, &kind))
-        return terminal_refuse(buf_text(&text));
+        return terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&text));
     json_t *body cleanup(json_release) =
         json_pack("{s:s, s:s}", "do", "request", "kind", words->at[1]);
     const char *const texts[][2] = {{"region", invocation->region}, {"table", invocation->table}};
@@ -259,7 +266,8 @@ int request_list_command(struct invocation *invocation)
 {
     if (invocation->region != NULL || invocation->operations != NULL || invocation->table != NULL ||
         invocation->count > 0 || invocation->every || invocation->limit > 0)
-        return terminal_refuse("list and clear are about all these faults, and take no option that "
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "list and clear are about all these faults, and take no option that "
                                "chooses calls; `tidemark fault end ID` ends one");
     int code = EXIT_DONE;
     json_t *all cleanup(json_release) = command_ask(invocation, NULL, &code);

@@ -156,9 +156,11 @@ int forget_command(struct invocation *invocation)
     if (invocation->words.count != 3 ||
         region_id_find(bytes_text(invocation->words.at[2])) == REGION_ID_NONE)
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "expected tidemark region forget REGION, with a name such as eu-west-1");
     if (!command_read_wait(invocation, FORGET_WAIT_MS_DEFAULT, FORGET_WAIT_MS_MAX))
-        return terminal_refuse("--wait: expected a time such as 30s, at most 1h");
+        return terminal_refuse(REFUSAL_BAD_VALUE,
+                               "--wait: expected a time such as 30s, at most 1h");
     snprintf(path, sizeof(path), "/v1/regions/%s/forget?wait_ms=%u", invocation->words.at[2],
              (unsigned)invocation->request.wait_ms);
     json_t *report cleanup(json_release) = command_fetch(&invocation->request, "POST", path, "");

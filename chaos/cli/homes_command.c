@@ -30,7 +30,7 @@ static bool take_table(struct invocation *invocation)
     invocation->table = invocation->words.count > 1 ? invocation->words.at[1] : NULL;
     if (invocation->table == NULL || table_name_allowed(invocation->table))
         return true;
-    terminal_refuse("expected " TABLE_NAME_EXPECTED);
+    terminal_refuse(REFUSAL_BAD_VALUE, "expected " TABLE_NAME_EXPECTED);
     return false;
 }
 
@@ -93,18 +93,18 @@ static int set_rules(const struct invocation *invocation)
     struct buf error cleanup(buf_deinit) = {0};
     json_int_t settle_ms = HOME_SETTLE_MS_DEFAULT;
     if (invocation->mode != NULL && home_mode_find(bytes_text(invocation->mode)) == HOME_MODE_COUNT)
-        return terminal_refuse("--mode: expected " HOME_MODES_EXPECTED);
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--mode: expected " HOME_MODES_EXPECTED);
     if (invocation->settle != NULL && !homes_read_settle(invocation->settle, &settle_ms))
-        return terminal_refuse("--settle: expected " HOMES_SETTLE_EXPECTED);
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--settle: expected " HOMES_SETTLE_EXPECTED);
     json_t *set cleanup(json_release) =
         json_pack("{s:[], s:I, s:s*}", "rules", "settle_ms", settle_ms, "mode", invocation->mode);
     char *body cleanup(text_release) =
         fill_set(invocation, set, &error) ? json_dumps(set, JSON_COMPACT) : NULL;
     int code = EXIT_USAGE;
     if (body == NULL)
-        terminal_print_lines(buf_view(&error));
+        terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&error));
     else if (strlen(body) > HOME_RULES_BYTES_MAX)
-        terminal_refuse("the rules of a table may have at most 1 MiB as JSON");
+        terminal_refuse(REFUSAL_TOO_MANY, "the rules of a table may have at most 1 MiB as JSON");
     else
         code = show(invocation, fetch(invocation, "PUT", "/v1/homes/", body), render_homes_set);
     return code;
@@ -116,16 +116,21 @@ int home_command(struct invocation *invocation)
         return EXIT_USAGE;
     bool sets = invocation->words.count > 2 || invocation->maps != NULL;
     if (invocation->table == NULL && (sets || invocation->off))
-        return terminal_refuse("the table is missing: expected tidemark home TABLE ...");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "the table is missing: expected tidemark home TABLE ...");
     if (invocation->table != NULL && strcmp(invocation->table, "move") == 0)
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "the word 'move' is reserved here: a table of that name takes its rules from "
             "the file of --config, or from PUT /v1/homes/move");
     if (!sets && (invocation->mode != NULL || invocation->settle != NULL))
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "--mode and --settle go with the rules: tidemark home TABLE RULE...");
     if (sets)
-        return invocation->off ? terminal_refuse("--off takes no rules") : set_rules(invocation);
+        return invocation->off
+                   ? terminal_refuse(REFUSAL_CONFLICTING_OPTIONS, "--off takes no rules")
+                   : set_rules(invocation);
     return show(invocation, fetch(invocation, invocation->off ? "DELETE" : "GET", "/v1/homes/", ""),
                 render_homes);
 }
@@ -136,19 +141,20 @@ int home_move_command(struct invocation *invocation)
 {
     struct buf path cleanup(buf_deinit) = {0}, body cleanup(buf_deinit) = {0};
     if (invocation->words.count != 3 || invocation->to == NULL)
-        return terminal_refuse("expected tidemark home move TABLE --to REGION");
+        return terminal_refuse(REFUSAL_BAD_USAGE, "expected tidemark home move TABLE --to REGION");
     if (!table_name_allowed(invocation->words.at[2]))
-        return terminal_refuse("expected " TABLE_NAME_EXPECTED);
+        return terminal_refuse(REFUSAL_BAD_VALUE, "expected " TABLE_NAME_EXPECTED);
     if (invocation->wait != NULL && invocation->now)
-        return terminal_refuse("--now does not go with --wait");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS, "--now does not go with --wait");
     if (!command_read_wait(invocation, MOVE_WAIT_MS_DEFAULT, MOVE_WAIT_MS_MAX))
-        return terminal_refuse("--wait: expected a time of at most 1h, such as 30s");
+        return terminal_refuse(REFUSAL_BAD_VALUE,
+                               "--wait: expected a time of at most 1h, such as 30s");
     json_t *move cleanup(json_release) =
         json_pack("{s:s, s:s*, s:s*, s:I, s:b}", "to", invocation->to, "from", invocation->from,
                   "only", invocation->only, "wait_ms", (json_int_t)invocation->request.wait_ms,
                   "now", invocation->now);
     if (move == NULL)
-        return terminal_refuse("the value of an option is not UTF-8");
+        return terminal_refuse(REFUSAL_BAD_VALUE, "the value of an option is not UTF-8");
     buf_printf(&path, "/v1/homes/%s/move", invocation->words.at[2]);
     json_append(move, &body);
     json_t *answer cleanup(json_release) =
@@ -250,14 +256,16 @@ int strays_command(struct invocation *invocation)
     if (!take_table(invocation))
         return EXIT_USAGE;
     if (invocation->words.count > 2)
-        return terminal_refuse("expected at most one table: tidemark strays [TABLE]");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected at most one table: tidemark strays [TABLE]");
     if (invocation->reset && (invocation->follow || invocation->since != NULL))
-        return terminal_refuse("--reset goes with neither --follow nor --since");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--reset goes with neither --follow nor --since");
     if (invocation->reset)
         return show(invocation, fetch(invocation, "POST", "/v1/strays/reset?table=", ""),
                     render_strays_reset);
     if (invocation->since != NULL && !value_time(bytes_text(invocation->since), &ago_ns))
-        return terminal_refuse("--since: expected a time such as 90s or 10m");
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--since: expected a time such as 90s or 10m");
     if (invocation->follow)
         return follow_strays(invocation, ms_ago(ago_ns / 1000000));
     json_t *answer = fetch_strays(invocation, ms_ago(ago_ns / 1000000));

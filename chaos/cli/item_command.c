@@ -94,7 +94,7 @@ int item_command(struct invocation *invocation)
 {
     static const char *const names[] = {"table", "partition_key", "sort_key"};
     if (invocation->words.count < 3 || invocation->words.count > 4)
-        return terminal_refuse("expected tidemark item TABLE KEY [SORT-KEY]");
+        return terminal_refuse(REFUSAL_BAD_USAGE, "expected tidemark item TABLE KEY [SORT-KEY]");
     struct buf path cleanup(buf_deinit) = {0};
     buf_printf(&path, "/v1/item?limit=%" PRIu64, invocation->limit);
     text_add_parameter(&path, "since", invocation->since);

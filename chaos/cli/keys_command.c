@@ -97,10 +97,10 @@ static json_t *fetch(const struct invocation *invocation, const char *table, uin
     }
     if (answer == NULL || json_array_size(counts) + json_array_size(silent) > 0)
         return steal(&answer);
-    fprintf(stderr, "tidemark: there is no table %s%s%s%s%s\n", table,
-            invocation->index ? " with the global index " : "",
-            invocation->index ? invocation->index : "", invocation->region ? " in " : "",
-            invocation->region ? invocation->region : "");
+    terminal_refuse(REFUSAL_NO_SUCH_TABLE, "there is no table %s%s%s%s%s", table,
+                    invocation->index ? " with the global index " : "",
+                    invocation->index ? invocation->index : "", invocation->region ? " in " : "",
+                    invocation->region ? invocation->region : "");
     return NULL;
 }
 
@@ -113,7 +113,7 @@ static void on_switched(void *context, const struct caller_reply *reply)
 {
     struct switching *switching = context;
     if (reply->failure != NULL)
-        terminal_print_lines(bytes_text(reply->failure));
+        terminal_refuse(REFUSAL_FAILED, "%s", reply->failure);
     switching->failed |= reply->failure != NULL;
     loop_stop(&switching->loop);
 }
@@ -158,9 +158,11 @@ static bool counts_anywhere(const json_t *answer)
 int keys_command(struct invocation *invocation)
 {
     if (invocation->words.count != 2 || !table_name_allowed(invocation->words.at[1]))
-        return terminal_refuse("expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark keys TABLE, with " TABLE_NAME_EXPECTED);
     if (invocation->enable && invocation->disable)
-        return terminal_refuse("--enable and --disable exclude each other");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--enable and --disable exclude each other");
     const char *table = invocation->words.at[1];
     bool switches = invocation->enable || invocation->disable;
     int exit_code = switches ? switch_all(invocation, table) : EXIT_DONE;

@@ -33,7 +33,7 @@ static json_t *fetch(const struct command_request *request, const char *method, 
     if (answer == NULL || read_harness(answer, ret_harness))
         return answer;
     json_decref(answer);
-    fputs("tidemark: " COMMAND_FOREIGN_ANSWER "\n", stderr);
+    terminal_refuse(REFUSAL_FOREIGN_RESPONSE, COMMAND_FOREIGN_ANSWER);
     return NULL;
 }
 
@@ -42,7 +42,8 @@ int health_command(struct invocation *invocation)
     invocation->request.timeout_ms = HEALTH_MS_MAX;
     struct process_identity harness;
     if (invocation->words.count != 1)
-        return terminal_refuse("expected tidemark health [--control URL] [--json]");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark health [--control URL] [--json]");
     json_t *answer cleanup(json_release) =
         fetch(&invocation->request, "GET", "/v1/health", &harness);
     if (answer == NULL)
@@ -80,7 +81,8 @@ int stop_command(struct invocation *invocation)
 {
     struct process_identity harness;
     if (invocation->words.count != 1)
-        return terminal_refuse("expected tidemark stop [--control URL] [--json]");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark stop [--control URL] [--json]");
     json_t *answer cleanup(json_release) =
         fetch(&invocation->request, "POST", "/v1/stop", &harness);
     if (answer == NULL)
@@ -90,8 +92,8 @@ int stop_command(struct invocation *invocation)
         json_object_set_new(answer, "state", json_string("stopped"));
         command_print(invocation, answer, NULL);
     } else {
-        fprintf(stderr, "tidemark: the cluster (process %d) still runs after %d s\n",
-                (int)harness.pid, STOP_MS_MAX / 1000);
+        terminal_refuse(REFUSAL_TIMED_OUT, "the cluster (process %d) still runs after %d s",
+                        (int)harness.pid, STOP_MS_MAX / 1000);
     }
     return ended ? EXIT_DONE : EXIT_FAILED;
 }
@@ -100,7 +102,8 @@ int reset_command(struct invocation *invocation)
 {
     invocation->request.timeout_ms = RESET_MS_MAX;
     if (invocation->words.count != 1)
-        return terminal_refuse("expected tidemark reset [--control URL] [--json]");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark reset [--control URL] [--json]");
     json_t *answer cleanup(json_release) =
         command_fetch(&invocation->request, "POST", "/v1/reset", "");
     if (answer == NULL)
@@ -109,6 +112,6 @@ int reset_command(struct invocation *invocation)
     if (done)
         command_print(invocation, answer, NULL);
     else
-        fputs("tidemark: " COMMAND_FOREIGN_ANSWER "\n", stderr);
+        terminal_refuse(REFUSAL_FOREIGN_RESPONSE, COMMAND_FOREIGN_ANSWER);
     return done ? EXIT_DONE : EXIT_FAILED;
 }

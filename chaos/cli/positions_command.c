@@ -33,10 +33,11 @@ int wait_command(struct invocation *invocation)
 {
     if (invocation->words.count != 2 || strcmp(invocation->words.at[1], "converged") != 0)
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "expected tidemark wait converged [--table NAME] [--timeout TIME], or "
             "tidemark wait writes|triggers");
     if (!command_read_wait(invocation, CONTROL_WAIT_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
-        return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
+        return terminal_refuse(REFUSAL_BAD_VALUE, COMMAND_TIMEOUT_REFUSAL);
     char *route cleanup(text_release) =
         text_new("/v1/converged?timeout_ms=%u", (unsigned)invocation->request.wait_ms);
     json_t *answer = fetch(invocation, route, "regions", invocation->regions);
@@ -46,9 +47,10 @@ int wait_command(struct invocation *invocation)
 int wait_writes_command(struct invocation *invocation)
 {
     if (invocation->words.count != 2)
-        return terminal_refuse("expected tidemark wait writes [--count N] [--timeout TIME]");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark wait writes [--count N] [--timeout TIME]");
     if (!command_read_wait(invocation, CONTROL_WAIT_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
-        return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
+        return terminal_refuse(REFUSAL_BAD_VALUE, COMMAND_TIMEOUT_REFUSAL);
     uint64_t end_ns = uv_hrtime() + invocation->request.wait_ms * 1000000;
     for (json_int_t before = -1;; uv_sleep(PAUSE_MS)) {
         json_t *answer cleanup(json_release) = fetch(invocation, "/v1/traffic", "seconds", "1");
@@ -127,9 +129,10 @@ int wait_triggers_command(struct invocation *invocation)
 {
     if (invocation->words.count != 2)
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "expected tidemark wait triggers [--table NAME] [--regions A,B] [--timeout TIME]");
     if (!command_read_wait(invocation, CONTROL_WAIT_MS_DEFAULT, CONTROL_WAIT_MS_MAX))
-        return terminal_refuse(COMMAND_TIMEOUT_REFUSAL);
+        return terminal_refuse(REFUSAL_BAD_VALUE, COMMAND_TIMEOUT_REFUSAL);
     struct buf path cleanup(buf_deinit) = {0};
     buf_append_text(&path, "/v1/triggers?counts=0");
     text_add_parameter(&path, "regions", invocation->regions);
@@ -206,9 +209,10 @@ int rpo_command(struct invocation *invocation)
     uint64_t ago_ns;
     if (invocation->words.count != 1)
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "expected tidemark rpo [--from REGION] [--table NAME] [--since TIME]");
     if (invocation->since != NULL && !value_time(bytes_text(invocation->since), &ago_ns))
-        return terminal_refuse("--since: expected a time such as 90s or 10m");
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--since: expected a time such as 90s or 10m");
     json_t *answer cleanup(json_release) = fetch(invocation, "/v1/rpo", "from", invocation->from);
     if (answer == NULL)
         return EXIT_USAGE;

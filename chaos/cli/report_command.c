@@ -27,7 +27,7 @@ static bool add_thresholds(const struct invocation *invocation, struct buf *path
     struct buf error cleanup(buf_deinit) = {0};
     struct thresholds given;
     if (!thresholds_read(invocation->thresholds, &given, &error)) {
-        terminal_print_lines(buf_view(&error));
+        terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&error));
         return false;
     }
     for (uint32_t i = 0; i < given.count; i++)
@@ -47,8 +47,8 @@ static bool write_page(const char *path, const char *page)
 {
     if (file_write(path, bytes_text(page)))
         return true;
-    fprintf(stderr, "tidemark: %s can't be written: %s; choose another --out\n", path,
-            strerror(errno));
+    terminal_refuse(REFUSAL_CANNOT_WRITE, "%s can't be written: %s; choose another --out", path,
+                    strerror(errno));
     return false;
 }
 
@@ -59,7 +59,8 @@ static int show(const struct invocation *invocation, json_t *answer)
     const json_t *notes = json_object_get(answer, "notes");
     uint64_t code = json_get_whole(answer, "exit_code");
     if (!json_is_integer(json_object_get(answer, "exit_code")) || code > OUTCOME_SLOW)
-        return terminal_refuse("the answer is no report: is this the control address of a cluster "
+        return terminal_refuse(REFUSAL_FOREIGN_RESPONSE,
+                               "the answer is no report: is this the control address of a cluster "
                                "of this version?");
     bool wants_page = !invocation->json || invocation->out != NULL;
     const char *markdown = json_get_text(answer, "markdown");
@@ -91,7 +92,8 @@ static bool add_time_ago(const char *name, const char *text, struct buf *path)
     if (text == NULL)
         return true;
     if (!value_time(bytes_text(text), &ago_ns)) {
-        command_refuse_word(text_phrase("--%s with a time such as 90s or 10m", name).text, text);
+        command_refuse_word(REFUSAL_BAD_VALUE,
+                            text_phrase("--%s with a time such as 90s or 10m", name).text, text);
         return false;
     }
     buf_printf(path, "&%s=%llums", name, (unsigned long long)(ago_ns / 1000000));
@@ -116,7 +118,8 @@ int report_command(struct invocation *invocation)
         return EXIT_USAGE;
     if (invocation->units != NULL &&
         !scenario_units_find(bytes_text(invocation->units), &(uint8_t){0}))
-        return command_refuse_word("--units with " SCENARIO_UNITS_EXPECTED, invocation->units);
+        return command_refuse_word(REFUSAL_BAD_VALUE, "--units with " SCENARIO_UNITS_EXPECTED,
+                                   invocation->units);
     if (!add_time_ago("since", invocation->since, &path) ||
         !add_time_ago("until", invocation->until, &path))
         return EXIT_USAGE;
@@ -166,7 +169,7 @@ int journal_command(struct invocation *invocation)
         if (page == NULL)
             return reply.status == 409 ? EXIT_UNKNOWN : EXIT_USAGE;
         if (!json_is_array(json_object_get(page, "lines")))
-            return terminal_refuse(COMMAND_FOREIGN_ANSWER);
+            return terminal_refuse(REFUSAL_FOREIGN_RESPONSE, COMMAND_FOREIGN_ANSWER);
         if (invocation->json)
             write_lines(page, &printed, &text);
         else

@@ -117,31 +117,39 @@ int shared_options_check(const struct invocation *given)
     if (is_named(given, "version"))
         return EXIT_DONE;
     if ((given->error || given->operations || given->percent) && !is_named(given, "api"))
-        return terminal_refuse("--error, --operations and --percent are for `tidemark api` only");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--error, --operations and --percent are for `tidemark api` only");
     if ((given->reason || given->index || given->key) && !is_named(given, "api"))
-        return terminal_refuse("--reason, --index and --key are for `tidemark api` only");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--reason, --index and --key are for `tidemark api` only");
     if ((given->since || given->out) && !is_named(given, "report"))
-        return terminal_refuse("--since and --out are for `tidemark report` only");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--since and --out are for `tidemark report` only");
     if (given->missing && !is_named(given, "conflicts"))
-        return terminal_refuse("--missing is for `tidemark conflicts` only");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--missing is for `tidemark conflicts` only");
     if (is_named(given, "up")) /* it has refusals of its own for the others */
         return EXIT_DONE;
     if (given->sources.tables || given->sources.items || given->sources.parameters)
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "--tables, --items and --parameters are for `tidemark up` only; for a "
             "running cluster there is `tidemark tables load`");
     if (given->discard_damaged_store && !restart)
         return command_refuse_word(
+            REFUSAL_BAD_VALUE,
             "--discard-damaged-store with tidemark up or tidemark region restart REGION only",
             name);
     if (given->empty && !restart)
-        return command_refuse_word("--empty with tidemark region restart REGION only", name);
+        return command_refuse_word(REFUSAL_BAD_VALUE,
+                                   "--empty with tidemark region restart REGION only", name);
     if (given->table && !is_named(given, "conflicts|api|report"))
         return command_refuse_word(
+            REFUSAL_BAD_VALUE,
             "--table with tidemark conflicts, api, report, rpo, wait converged or ttl sweep only",
             name);
     if (given->table && is_named(given, "conflicts") && !table_name_allowed(given->table))
-        return command_refuse_word(TABLE_NAME_EXPECTED, given->table);
+        return command_refuse_word(REFUSAL_BAD_VALUE, TABLE_NAME_EXPECTED, given->table);
     return EXIT_DONE;
 }
 
@@ -180,17 +188,21 @@ int up_command(struct invocation *invocation)
     struct buf error cleanup(buf_deinit) = {0};
     config_init(&config);
     if (invocation->words.count > 1)
-        buf_printf(&error, "up takes options only; came '%s'. `tidemark help up` lists them.",
-                   invocation->words.at[1]);
-    else if (invocation->table != NULL)
-        buf_append_text(&error, "up has no option --table: did you mean --tables?");
-    else if (invocation->empty)
-        buf_append_text(&error, "--empty is for `tidemark region restart` only");
-    else if (configure(invocation, &config, &error))
-        return up_run(&config, (struct up_options){invocation->json, invocation->detach,
-                                                   invocation->with_parent});
-    terminal_print_lines(buf_view(&error));
-    return EXIT_USAGE;
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "up takes options only; came '%s'. `tidemark help up` lists them.",
+                               invocation->words.at[1]);
+    if (invocation->table != NULL)
+        return terminal_refuse(REFUSAL_BAD_OPTION,
+                               "up has no option --table: did you mean --tables?");
+    if (invocation->empty)
+        return terminal_refuse(REFUSAL_BAD_OPTION, "--empty is for `tidemark region restart` only");
+    bool configured = configure(invocation, &config, &error);
+    /* Leave the JSON out for the helpers, because they show standard error to a person. */
+    terminal_set_json(invocation->json && !invocation->with_parent);
+    if (!configured)
+        return terminal_refuse(REFUSAL_BAD_SETTING, "%s", buf_text(&error));
+    return up_run(&config, (struct up_options){invocation->json, invocation->detach,
+                                               invocation->with_parent});
 }
 
 /* ---- explore ---- */
@@ -233,10 +245,11 @@ int explore_command(struct invocation *invocation)
     const bool json = invocation->json; /* TIDEMARK_UP_JSON is not for this command */
     config_init(&config);
     if (invocation->words.count > 1 || invocation->program == NULL || *invocation->program == NULL)
-        return terminal_refuse("expected tidemark explore [OPTION...] -- PROGRAM..., such as "
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark explore [OPTION...] -- PROGRAM..., such as "
                                "tidemark explore -- npm test");
     if (!configure(invocation, &config, &error))
-        return terminal_refuse(buf_text(&error));
+        return terminal_refuse(REFUSAL_BAD_SETTING, "%s", buf_text(&error));
     if (!publish_prepare(&invocation->publish))
         return EXIT_USAGE;
     settings = write_cluster_options(invocation, false);

@@ -172,8 +172,7 @@ static int run_seed(const struct arguments *arguments, uint64_t nth, json_t *to)
         if (play_accepts(&scenario, &error))
             exit_code = batch_run(&subject, &batch, to);
     }
-    terminal_print_lines(buf_view(&error));
-    return exit_code;
+    return error.len > 0 ? terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error)) : exit_code;
 }
 
 static int run_scenario(const struct arguments *arguments, json_t *to)
@@ -191,9 +190,11 @@ static int run_share(const struct arguments *arguments)
 {
     if (arguments->shard.count == 0)
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "--out is for a campaign; add --shard I/N, or --shard 1/1 for all seeds");
     if (arguments->batch.diagram || arguments->batch.report)
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "--diagram and --report are not for --shard; add them to a command that "
             "`tidemark merge` prints");
     if (worker_refuses_seeds(arguments->shard, arguments->batch.seeds != NOT_GIVEN, "--seeds"))
@@ -217,14 +218,17 @@ int sim_command(int argc, char **argv)
     batch->luck = batch->luck == NOT_GIVEN ? 0 : batch->luck;
     batch->quiet = arguments.json;
     if (arguments.mode && arguments.scenario)
-        return terminal_refuse("--scenario has its own mode; leave out --mode");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--scenario has its own mode; leave out --mode");
     if (batch->realistic && !arguments.scenario)
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "--realistic needs --scenario; without one, each seed draws its own lag");
     if (arguments.shard.count > 0 || arguments.out)
         return run_share(&arguments);
     if (batch->report && !arguments.scenario)
-        return terminal_refuse("--report is of a scenario; add --scenario FILE|NAME");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--report is of a scenario; add --scenario FILE|NAME");
     setvbuf(stdout, NULL, _IOLBF, 0);
     json_t *found cleanup(json_release) = json_array();
     int exit_code =

@@ -27,9 +27,9 @@ static bool is_its_door(const char *door, const json_t *cluster)
     json_t *answer cleanup(json_release) = command_fetch(&quiet, "GET", "/tidemark/cluster", "");
     if (json_equal(json_object_get(answer, "cluster"), json_object_get(cluster, "cluster")))
         return true;
-    fprintf(stderr,
-            "tidemark: the cluster's front door does not answer at %s: name it with --endpoint\n",
-            door);
+    terminal_refuse(REFUSAL_NO_CLUSTER,
+                    "the cluster's front door does not answer at %s: name it with --endpoint",
+                    door);
     return false;
 }
 
@@ -51,7 +51,7 @@ bool tables_find_target(const struct command_request *request, const char *endpo
         (account != NULL && !accounts_read(bytes_text(account), &ret->accounts)) ||
         !command_find_address(command_control(request), ret->control) ||
         !address_parse(bytes_text(ret->control), &door)) {
-        fputs("tidemark: " COMMAND_FOREIGN_ANSWER "\n", stderr);
+        terminal_refuse(REFUSAL_FOREIGN_RESPONSE, COMMAND_FOREIGN_ANSWER);
         return false;
     }
     snprintf(ret->cluster_key, sizeof(ret->cluster_key), "%s",
@@ -61,7 +61,7 @@ bool tables_find_target(const struct command_request *request, const char *endpo
     door.port = (uint16_t)port;
     address_print(&door, ret->door);
     if (endpoint != NULL && !command_find_address(endpoint, ret->door)) {
-        terminal_refuse("--endpoint: expected HOST:PORT or http://HOST:PORT");
+        terminal_refuse(REFUSAL_BAD_VALUE, "--endpoint: expected HOST:PORT or http://HOST:PORT");
         return false;
     }
     return is_its_door(ret->door, cluster);
@@ -97,7 +97,7 @@ static void on_loaded(void *context, const char *error)
     struct load_wait *wait = context;
     terminal_print_lines(plans_summarize_notes(&wait->plans));
     if (error != NULL)
-        terminal_print_lines(bytes_text(error));
+        terminal_refuse(REFUSAL_FAILED, "%s", error);
     wait->failed = error != NULL;
     loop_stop(&wait->loop);
 }
@@ -138,7 +138,7 @@ static int run_load(struct invocation *invocation)
     if (sources_read(&invocation->sources, &wait.plans, &error))
         exit_code = carry_out(invocation, &target, &wait);
     else
-        terminal_print_lines(buf_view(&error));
+        terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     plans_deinit(&wait.plans);
     return exit_code;
 }
@@ -151,25 +151,25 @@ static int run_save(const struct invocation *invocation)
     struct tables_target target;
     struct buf error cleanup(buf_deinit) = {0};
     if (invocation->sources.items != NULL || invocation->sources.parameters != NULL)
-        return terminal_refuse("--items and --parameters are for `tidemark tables load` only");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--items and --parameters are for `tidemark tables load` only");
     if (!tables_find_target(&invocation->request, invocation->endpoint, &target))
         return EXIT_USAGE;
     bool is_new = access(folder, F_OK) != 0;
-    if (!paths_make(folder, 0777) || !paths_is_empty(folder)) {
-        fprintf(stderr, "tidemark: %s: %s; name a new or empty directory\n", folder,
-                strerror(errno));
-        return EXIT_USAGE;
-    }
+    if (!paths_make(folder, 0777) || !paths_is_empty(folder))
+        return terminal_refuse(REFUSAL_CANNOT_WRITE, "%s: %s; name a new or empty directory",
+                               folder, strerror(errno));
     const struct save_order order = {{target.door, target.control, target.cluster_key},
                                      folder,
                                      invocation->words.at + 3,
                                      (uint32_t)invocation->words.count - 3};
     json_t *rows = save_tables(&order, &error);
-    terminal_print_lines(buf_view(&error));
     if (rows != NULL) {
+        terminal_print_lines(buf_view(&error));
         print_report(invocation, rows);
         return EXIT_DONE;
     }
+    terminal_refuse(REFUSAL_FAILED, "%s", buf_text(&error));
     if (paths_empty(folder) < 0 || (is_new && rmdir(folder) != 0))
         fprintf(stderr, "tidemark: %s could not be cleared: %s\n", folder, strerror(errno));
     return EXIT_FAILED;
@@ -182,5 +182,6 @@ int tables_command(struct invocation *invocation)
         return run_load(invocation);
     if (has_path && strcmp(invocation->words.at[1], "save") == 0)
         return run_save(invocation);
-    return terminal_refuse("expected tidemark tables load PATH..., or tidemark tables save DIR");
+    return terminal_refuse(REFUSAL_BAD_USAGE,
+                           "expected tidemark tables load PATH..., or tidemark tables save DIR");
 }

@@ -20,7 +20,7 @@ static json_t *post(const struct invocation *invocation, const char *verb, json_
     char *dumped cleanup(text_release) = json_dumps(body, 0);
     json_t *answer = NULL;
     if (region_id_find(bytes_text(region)) == REGION_ID_NONE)
-        terminal_refuse("expected the name of a region, such as us-east-1");
+        terminal_refuse(REFUSAL_BAD_VALUE, "expected the name of a region, such as us-east-1");
     else
         answer = command_fetch(&invocation->request, "POST", path, dumped);
     if (answer != NULL)
@@ -103,10 +103,12 @@ int clock_command(struct invocation *invocation)
     json_t *change = read_change(invocation);
     if (change == NULL && has_form(invocation, "offset", 4))
         return terminal_refuse(
+            REFUSAL_BAD_VALUE,
             "expected an offset in ms, s, m or h, such as -90s or 1h30m; eight days "
             "are 192h or P8D");
     if (change == NULL)
         return terminal_refuse(
+            REFUSAL_BAD_USAGE,
             "expected tidemark clock [offset REGION MS | rate REGION PPM | reset REGION]");
     json_t *answer cleanup(json_release) = post(invocation, "clock", change, render_change);
     return answer != NULL ? EXIT_DONE : EXIT_USAGE;
@@ -127,12 +129,14 @@ int ttl_command(struct invocation *invocation)
     const char *table = invocation->table;
     bool sweep = has_form(invocation, "sweep", 3);
     if (!sweep && !has_form(invocation, "hold", 3) && !has_form(invocation, "release", 3))
-        return terminal_refuse("expected tidemark ttl sweep|hold|release REGION");
+        return terminal_refuse(REFUSAL_BAD_USAGE,
+                               "expected tidemark ttl sweep|hold|release REGION");
     if (table != NULL && !sweep)
         return terminal_refuse(
+            REFUSAL_CONFLICTING_OPTIONS,
             "--table goes with sweep only: a hold is for all tables of the region");
     if (table != NULL && !table_name_allowed(table))
-        return terminal_refuse("--table: expected " TABLE_NAME_EXPECTED);
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--table: expected " TABLE_NAME_EXPECTED);
     char *verb cleanup(text_release) = text_new("ttl-%s", invocation->words.at[1]);
     json_t *answer cleanup(json_release) =
         post(invocation, verb, json_pack("{s:s*}", "table", table),

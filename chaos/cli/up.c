@@ -71,7 +71,7 @@ struct up {
 
 static int fail(struct up *up, const struct buf *error)
 {
-    fprintf(stderr, "tidemark: %.*s\n", (int)error->len, (const char *)error->at);
+    terminal_refuse(REFUSAL_START_FAILED, "%.*s", (int)error->len, (const char *)error->at);
     up->exit_code = EXIT_FAILED;
     return EXIT_FAILED;
 }
@@ -249,6 +249,8 @@ static void on_service_changed(void *context, const char *line)
     if (line != NULL)
         terminal_print_lines(bytes_text(line));
     if (up->control->starting && !up->cluster.stopping && stacks_failure(up->cluster.stacks)) {
+        terminal_keep_refusal(refusal_code(REFUSAL_SERVICE_FAILED).text,
+                              stacks_failure(up->cluster.stacks));
         up->exit_code = EXIT_FAILED;
         stop_soon(up);
     }
@@ -295,7 +297,7 @@ static void on_loaded(void *context, const char *error)
         finish_start(up);
         return;
     }
-    terminal_print_lines(bytes_text(error));
+    terminal_refuse(REFUSAL_START_FAILED, "%s", error);
     up->exit_code = EXIT_FAILED;
     stop(up);
 }
@@ -326,6 +328,8 @@ static void on_changed(void *context, struct region_process *region, const char 
                 "this cluster another --store-name\n",
                 region->name, region->store.trouble);
     if (region->store.owned || region->state == REGION_DEAD) { /* then its own log has said why */
+        terminal_keep_refusal(refusal_code(REFUSAL_START_FAILED).text,
+                              text_phrase("region %s can't start", region->name).text);
         up->exit_code = EXIT_FAILED;
         stop(up);
         return;
@@ -492,10 +496,8 @@ int up_run(const struct config *config, struct up_options options)
                            "outside this container");
         return fail(&up, &error);
     }
-    if (!sources_read(&config->sources, &plans, &error)) {
-        terminal_print_lines(buf_view(&error));
-        return EXIT_USAGE;
-    }
+    if (!sources_read(&config->sources, &plans, &error))
+        return terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     if (options.detach && !detach_fork(&up.detach, &up.exit_code))
         return up.exit_code;
     /* The first screen leaves in one write, so a reader may leave after its first line. */

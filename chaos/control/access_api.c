@@ -114,7 +114,8 @@ void access_api_keep_watch(struct control_request *request)
     if (!control_query_whole(request, "watch", 1, INT64_MAX, &watch))
         return;
     if (cluster->survey == NULL || watch != atomic_load(&board->watch)) {
-        control_refuse(request, 409, "the watch has been ended: a cluster has one watch at a time");
+        control_refuse(request, REFUSAL_SUPERSEDED,
+                       "the watch has been ended: a cluster has one watch at a time");
         return;
     }
     if (now_ns >= atomic_load(&board->watch_until_ns))

@@ -12,9 +12,10 @@ void aws_api_dax(struct control_request *request)
 void aws_api_dax_flush(struct control_request *request)
 {
     if (!control_body_has(request, 0))
-        control_refuse(request, 400, "expected no body");
+        control_refuse(request, REFUSAL_BAD_VALUE, "expected no body");
     else if (!dax_flush(request->region))
-        control_refuse(request, 409, "%s has no DAX cluster", request->region->name);
+        control_refuse(request, REFUSAL_NOT_ENABLED, "%s has no DAX cluster",
+                       request->region->name);
     else
         aws_api_dax(request);
 }

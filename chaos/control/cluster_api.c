@@ -147,7 +147,7 @@ void cluster_api_delay(struct control_request *request)
     if (!read_ms(request->body, "delay_ms", &delay_ms) || delay_ms < 0 ||
         !read_ms(request->body, "jitter_ms", &jitter_ms)) {
         control_refuse(
-            request, 400,
+            request, REFUSAL_BAD_VALUE,
             "expected {\"delay_ms\": N, \"jitter_ms\": N} with whole numbers from 0 to %lld",
             (long long)DELAY_MS_MAX);
         return;
@@ -178,10 +178,10 @@ static void on_reached(struct cluster_wait *wait, bool reached)
     if (reached)
         control_reply(request, cluster_api_region(region));
     else if (region->cluster->resetting)
-        control_refuse(request, 503, "%s", cluster_interruption(region->cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s", cluster_interruption(region->cluster));
     else
-        control_refuse(request, 500, "region %s ended before it was ready: its own log says why",
-                       region->name);
+        control_refuse(request, REFUSAL_FAILED,
+                       "region %s ended before it was ready: its own log says why", region->name);
 }
 
 /* The change of state that follows, at once or later, is noted with this request's command. */
@@ -213,8 +213,8 @@ static void on_wiped(void *context, const char *failure)
     if (failure == NULL)
         control_reply(request, cluster_api_region(region));
     else
-        control_refuse(request, interruption != NULL ? 503 : 500, "region %s is dead, but %s: %s",
-                       region->name,
+        control_refuse(request, interruption != NULL ? REFUSAL_INTERRUPTED : REFUSAL_FAILED,
+                       "region %s is dead, but %s: %s", region->name,
                        region_store_url(region) != NULL ? "its rows could not be erased"
                                                         : "its data could not all be deleted",
                        interruption != NULL ? interruption : failure);
@@ -224,7 +224,7 @@ void cluster_api_wipe(struct control_request *request)
 {
     struct buf error cleanup(buf_deinit) = {0};
     if (request->control->of_run) {
-        control_refuse(request, 409,
+        control_refuse(request, REFUSAL_IN_A_RUN,
                        "a run can count only the losses that its scenario causes: use `do: "
                        "disk.wipe` there");
         return;
@@ -273,8 +273,8 @@ static bool read_option(struct control_request *request, const char *name, bool 
     *ret = json_is_true(value);
     return value == NULL || json_is_false(value) ||
            (*ret && request->route->variant == REGION_ACT_RESTART) ||
-           control_refuse(request, 400, "expected {\"%s\": true or false}, with restart only",
-                          name);
+           control_refuse(request, REFUSAL_BAD_VALUE,
+                          "expected {\"%s\": true or false}, with restart only", name);
 }
 
 void cluster_api_act(struct control_request *request)
@@ -296,7 +296,7 @@ void cluster_api_act(struct control_request *request)
         !read_option(request, "empty", &empty))
         return;
     if (discard && region_store_url(region) != NULL) {
-        control_refuse(request, 409,
+        control_refuse(request, REFUSAL_WRONG_STATE,
                        "--discard-damaged-store is for LevelDB, and the rows of region %s are in "
                        "PostgreSQL: `tidemark region wipe %s` deletes them",
                        region->name, region->name);
@@ -305,7 +305,7 @@ void cluster_api_act(struct control_request *request)
     region->discard_damaged = discard;
     request->region_wait = (struct cluster_wait){.wanted = acts[act].reaches, .done = on_reached};
     if (!command_region(request, empty ? region_restart_empty : acts[act].act, &error))
-        control_refuse(request, 409, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_WRONG_STATE, "%s", buf_text(&error));
     else if (acts[act].reaches == REGION_PAUSED)
         control_reply(request, cluster_api_region(region));
     else
@@ -353,7 +353,7 @@ void cluster_api_triggers(struct control_request *request)
 {
     uint64_t counts = 1, regions = 0;
     if (control_query_whole(request, "counts", 0, 1, &counts) &&
-        control_query_regions(request, "regions", 400, &regions))
+        control_query_regions(request, "regions", REFUSAL_BAD_VALUE, &regions))
         control_reply(request, lambda_describe(request->control->cluster, regions, counts == 1));
 }
 
@@ -370,7 +370,8 @@ static void send_report(struct control_request *request, const char *name, const
     if (runs_read_report(request->control->runs, name, time, &page))
         console_serve_report(buf_view(&page), control_take_exchange(request));
     else
-        control_refuse(request, 404, "there is no such run here: /v1/runs lists them");
+        control_refuse(request, REFUSAL_NOT_FOUND,
+                       "there is no such run here: /v1/runs lists them");
 }
 
 void cluster_api_run(struct control_request *request)
@@ -383,7 +384,8 @@ void cluster_api_newest_run(struct control_request *request)
     json_t *runs cleanup(json_release) = runs_list(request->control->runs),
                  *newest = json_array_get(runs, 0);
     if (newest == NULL)
-        control_refuse(request, 404, "no run of `tidemark chaos` has left a report here");
+        control_refuse(request, REFUSAL_NOT_FOUND,
+                       "no run of `tidemark chaos` has left a report here");
     else
         send_report(request, json_get_text(newest, "name"), json_get_text(newest, "time"));
 }

@@ -23,6 +23,7 @@ struct reading {
     json_t *items;                /* has the name of each item with a lost write */
     uint64_t bytes;               /* of these rows, about */
     const char *failure;          /* of the whole */
+    enum refusal refusal;         /* of that failure */
     uint32_t region_count;        /* at the beginning: the cluster may grow meanwhile */
     json_t *rows_of[CLUSTER_MAX]; /* NULL: the Region has given no page */
     bool overtaken[CLUSTER_MAX];  /* its lost writes have been read, and these follow */
@@ -168,7 +169,7 @@ static void finish(void *context)
 {
     struct reading *reading = context;
     if (reading->failure != NULL)
-        control_refuse(reading->request, 503, "%s", reading->failure);
+        control_refuse(reading->request, reading->refusal, "%s", reading->failure);
     else
         reply(reading);
     json_decref(reading->pairs);
@@ -186,6 +187,7 @@ static bool take_page(void *context, struct region_process *region, const struct
     json_t **kept = &reading->rows_of[region->index];
     bool *overtaken = &reading->overtaken[region->index];
     if (page->rows == NULL) {
+        reading->refusal = REFUSAL_NO_RESPONSE;
         reading->failure =
             "a region did not tell its conflicts: see `tidemark status`, and ask again";
         return false;
@@ -198,10 +200,12 @@ static bool take_page(void *context, struct region_process *region, const struct
         json_array_append(*kept, row);
         reading->bytes += page->answer->body.len / json_array_size(page->rows);
     }
-    if (reading->bytes > PAGES_BYTES_MAX || json_array_size(*kept) > ROWS_MAX)
+    if (reading->bytes > PAGES_BYTES_MAX || json_array_size(*kept) > ROWS_MAX) {
+        reading->refusal = REFUSAL_OVERLOADED;
         reading->failure =
             "there are more conflicts than can be merged at once: read each region's "
             "own /tidemark/conflicts page by page";
+    }
     if (page->last && !*overtaken && reading->newest == 0 && reading->failure == NULL &&
         json_object_size(reading->items) > 0) {
         *overtaken = true;
@@ -219,7 +223,8 @@ static bool read_newest(struct control_request *request, uint64_t *ret)
     check(bytes_take(&query, query_strip(query).len, &route));
     return !text_take_prefix(&query, "?newest=") ||
            (value_whole(query, ret) && *ret > 0 && *ret <= PAGE_ROWS) ||
-           control_refuse(request, 400, "newest: expected a number from 1 to %d", PAGE_ROWS);
+           control_refuse(request, REFUSAL_BAD_VALUE, "newest: expected a number from 1 to %d",
+                          PAGE_ROWS);
 }
 
 void conflicts_api(struct control_request *request)

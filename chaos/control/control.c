@@ -148,10 +148,11 @@ static void assert_and_respond(struct control_request *request, struct control_h
             &(struct assertion_input){json, control_table(request), head.note}, &failure);
     if (failure.len > 0) {
         failure.len -= failure.at[failure.len - 1] == '\n';
-        head.status = 417;
+        head.status = refusal_status(REFUSAL_ASSERTION_FAILED);
         buf_append_text(&wrapped, "{\"error\":");
         text_json_take(text_json_new(buf_text(&failure)), JSON_ENCODE_ANY, &wrapped);
-        buf_append_text(&wrapped, ",\"status\":417,\"answer\":");
+        buf_printf(&wrapped, ",\"status\":%d,\"code\":\"%s\",\"answer\":", head.status,
+                   refusal_code(REFUSAL_ASSERTION_FAILED).text);
         buf_append_bytes(&wrapped, body);
         buf_append_u8(&wrapped, '}');
         body = buf_view(&wrapped);
@@ -178,7 +179,7 @@ void control_reply_text(struct control_request *request, struct bytes json, json
     assert_and_respond(request, (struct control_head){.status = 200}, json, members);
 }
 
-bool control_refuse(struct control_request *request, int status, const char *format, ...)
+bool control_refuse(struct control_request *request, enum refusal refusal, const char *format, ...)
 {
     char message[1024];
     va_list args;
@@ -189,8 +190,11 @@ bool control_refuse(struct control_request *request, int status, const char *for
     json_t *error = json_string(message);
     if (error == NULL)
         error = json_string("the request names something that is not UTF-8");
-    json_t *body = json_pack("{s:o, s:i}", "error", error, "status", status);
+    json_t *body = json_pack("{s:o, s:i, s:s}", "error", error, "status", refusal_status(refusal),
+                             "code", refusal_code(refusal).text);
     (void)json_object_update(body, request->partial);
+    int status = (int)json_integer_value(json_object_get(body, "status"));
+    check(status >= 400);
     control_reply_as(request, (struct control_head){.status = status}, body);
     return false;
 }
@@ -219,8 +223,8 @@ bool control_query_whole(struct control_request *request, const char *name, uint
     struct bytes text = control_query(request, name);
     if (text.at == NULL || (value_whole(text, value) && *value >= min && *value <= max))
         return true;
-    return control_refuse(request, 400, "%s: expected a number from %" PRIu64 " to %" PRIu64, name,
-                          min, max);
+    return control_refuse(request, REFUSAL_BAD_VALUE,
+                          "%s: expected a number from %" PRIu64 " to %" PRIu64, name, min, max);
 }
 
 bool control_query_flag(struct control_request *request, const char *name, bool *value)
@@ -230,7 +234,7 @@ bool control_query_flag(struct control_request *request, const char *name, bool 
         return true;
     *value = bytes_is(text, "true");
     return *value || bytes_is(text, "false") ||
-           control_refuse(request, 400, "%s: expected true or false", name);
+           control_refuse(request, REFUSAL_BAD_VALUE, "%s: expected true or false", name);
 }
 
 /* Names with commas between them, which a URL library writes as %2C. 0: a name is unknown. */
@@ -251,7 +255,7 @@ static uint64_t parse_regions(struct bytes list)
     return regions;
 }
 
-bool control_query_regions(struct control_request *request, const char *name, int refusal,
+bool control_query_regions(struct control_request *request, const char *name, enum refusal refusal,
                            uint64_t *ret)
 {
     const struct cluster *cluster = request->control->cluster;
@@ -279,7 +283,7 @@ bool control_query_table(struct control_request *request)
 {
     struct bytes name = control_query(request, "table");
     return name.at == NULL || control_set_table(request, name) ||
-           control_refuse(request, 400, "table: expected " TABLE_NAME_EXPECTED);
+           control_refuse(request, REFUSAL_BAD_VALUE, "table: expected " TABLE_NAME_EXPECTED);
 }
 
 const char *control_table(const struct control_request *request)
@@ -326,7 +330,7 @@ static void serve_late(void *context, struct exchange *exchange)
     struct control *control = context;
     struct control_request *request = request_new(control, exchange);
     if (control->cluster->stopping)
-        control_refuse(request, 503, "%s", cluster_interruption(control->cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s", cluster_interruption(control->cluster));
     else
         control_serve(request);
 }
@@ -343,7 +347,7 @@ static void on_request(void *context, struct exchange *exchange)
     const char *suspicion = control_suspicion(control, http);
     const struct embedded_file *file = console_find(http);
     if (suspicion != NULL)
-        control_refuse(request_new(control, exchange), 403, "%s", suspicion);
+        control_refuse(request_new(control, exchange), REFUSAL_FOREIGN_REQUEST, "%s", suspicion);
     else if (file != NULL)
         console_serve(file, exchange);
     else

@@ -10,6 +10,7 @@
 #include <jansson.h>
 
 #include "chaos/base/os/backlog.h"
+#include "chaos/base/text/refusal.h"
 #include "chaos/base/text/table_name.h"
 #include "chaos/cluster/baseline.h"
 #include "chaos/cluster/cluster.h"
@@ -154,8 +155,9 @@ void control_reply_as(struct control_request *request, struct control_head head,
 /* 200, with JSON that is text already. `members` has those that the route's assertion reads, so
  * that no long text is parsed again; NULL: the route has none. */
 void control_reply_text(struct control_request *request, struct bytes json, json_t *members);
-/* {"error": ..., "status": ...}. Returns false. */
-bool control_refuse(struct control_request *request, int status, const char *format, ...)
+/* Responds with {"error": ..., "status": ..., "code": ...}, and returns false. The members of
+ * request->partial are added, and its `status` takes the place of the refusal's. */
+bool control_refuse(struct control_request *request, enum refusal refusal, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 /* Leaves the answer to the caller. */
 struct exchange *control_take_exchange(struct control_request *request);
@@ -171,8 +173,8 @@ bool control_query_whole(struct control_request *request, const char *name, uint
 /* The same for `true` or `false`. */
 bool control_query_flag(struct control_request *request, const char *name, bool *value);
 /* Reads a list of Regions from the query, as a set of their ids; all if the name is absent. False:
- * the request has been refused with the status `refusal`. */
-bool control_query_regions(struct control_request *request, const char *name, int refusal,
+ * the request has been refused for that reason. */
+bool control_query_regions(struct control_request *request, const char *name, enum refusal refusal,
                            uint64_t *ret);
 /* Reads request->table from the query, if it is there. False: the request has been refused. */
 bool control_query_table(struct control_request *request);

@@ -92,7 +92,7 @@ static bool read_names(struct control_request *request, struct comparison *to)
         return true;
     struct buf names cleanup(buf_deinit) = {0};
     cluster_names(cluster, false, &names);
-    return control_refuse(request, 400,
+    return control_refuse(request, REFUSAL_BAD_VALUE,
                           "expected a table and two different Regions, a and b, of %s",
                           buf_text(&names));
 }
@@ -108,8 +108,8 @@ void diff_api(struct control_request *request)
         return;
     list_each(link, spare, &control->comparisons) running++;
     if (running == COMPARISONS_MAX) {
-        control_refuse(request, 503, "%d comparisons are running already: ask again later",
-                       COMPARISONS_MAX);
+        control_refuse(request, REFUSAL_OVERLOADED,
+                       "%d comparisons are running already: ask again later", COMPARISONS_MAX);
         return;
     }
     struct comparison *comparison = xmalloc(sizeof(*comparison));

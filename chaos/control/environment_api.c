@@ -43,8 +43,8 @@ static bool read_address(struct control_request *request, const char *name,
     for (size_t i = 0; i < host.len; i++)
         valid &= isalnum(host.at[i]) || strchr(".-_:[]%", host.at[i]) != NULL;
     snprintf(address, ADDRESS_MAX, "%.*s", (int)host.len, (const char *)host.at);
-    return valid ||
-           control_refuse(request, 400, "%s: expected HOST:PORT or http://HOST:PORT", name);
+    return valid || control_refuse(request, REFUSAL_BAD_VALUE,
+                                   "%s: expected HOST:PORT or http://HOST:PORT", name);
 }
 
 static void add_region(const char *name, json_t *list, struct buf *joined)
@@ -68,7 +68,8 @@ static bool read_regions(struct control_request *request, json_t *list, struct b
     for (char *rest = names; rest != NULL;) {
         const char *name = strsep(&rest, ",");
         if (region_id_find(bytes_text(name)) == REGION_ID_NONE)
-            return control_refuse(request, 400, "regions: '%.64s' is no AWS Region", name);
+            return control_refuse(request, REFUSAL_BAD_VALUE, "regions: '%.64s' is no AWS Region",
+                                  name);
         add_region(name, list, joined);
     }
     return true;

@@ -46,12 +46,12 @@ static void finish(struct forgetting *forgetting)
         unlink(forgetting->paths[i]);
     region->forgetting = NULL;
     if (region->cluster->stopping) {
-        control_refuse(forgetting->request, 503,
+        control_refuse(forgetting->request, REFUSAL_INTERRUPTED,
                        "region %s is forgotten, but the cluster is stopping: repeat the command "
                        "after its next start",
                        region->name);
     } else if (region->cluster->resetting) {
-        control_refuse(forgetting->request, 503,
+        control_refuse(forgetting->request, REFUSAL_INTERRUPTED,
                        "the cluster is being reset, which brings region %s back", region->name);
     } else {
         json_object_set_new(forgetting->report, "homes",
@@ -203,7 +203,7 @@ void forget_api(struct control_request *request)
     else if (!region_is_forgotten(region) && region_forget(region, &error))
         control_note(request, "forget", region, "%s is forgotten.", region->name);
     if (error.len > 0)
-        control_refuse(request, 409, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_WRONG_STATE, "%s", buf_text(&error));
     else
         begin(request, region, wait_ms);
 }

@@ -51,9 +51,9 @@ void homes_api_change(struct control_request *request)
     struct buf error cleanup(buf_deinit) = {0};
     bool off = request->route->variant;
     if (!off && !home_json_check_set(request->body, cluster_region_set(cluster), &error)) {
-        control_refuse(request, 400, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_BAD_VALUE, "%s", buf_text(&error));
     } else if (!homes_set(cluster, request->table, off ? NULL : request->body, &error)) {
-        control_refuse(request, 409, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_WRONG_STATE, "%s", buf_text(&error));
     } else {
         control_note(request, "homes", NULL, "The home rules of %s are %s.", request->table,
                      off ? "off" : "set");
@@ -67,7 +67,7 @@ void homes_api_reset(struct control_request *request)
     if (homes_reset(request->control->cluster, control_table(request), &error))
         homes_api_rules(request);
     else
-        control_refuse(request, 409, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_WRONG_STATE, "%s", buf_text(&error));
 }
 
 /* No stray that is asked for lies before this time. */
@@ -91,7 +91,7 @@ void homes_api_strays(struct control_request *request)
     if (!control_query_whole(request, "since_ms", 0, INT64_MAX, &since_ms))
         return;
     if (after.len > 2 * sizeof(token) || !hex_decode(after, token)) {
-        control_refuse(request, 400, "after: expected \"next\" of the page before");
+        control_refuse(request, REFUSAL_BAD_VALUE, "after: expected \"next\" of the page before");
         return;
     }
     uint64_t began_ms =

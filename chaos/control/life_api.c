@@ -47,17 +47,16 @@ void life_api_health(struct control_request *request)
         return;
     }
     const char *state = control->cluster->stopping ? "stopping" : "starting";
-    json_t *answer = describe(control, state);
-    json_object_set_new(answer, "error", json_sprintf("the cluster is %s", state));
-    json_object_set_new(answer, "status", json_integer(503));
-    control_reply_as(request, (struct control_head){.status = 503}, answer);
+    request->partial = describe(control, state);
+    control_refuse(request, control->cluster->stopping ? REFUSAL_INTERRUPTED : REFUSAL_STARTING,
+                   "the cluster is %s", state);
 }
 
 void life_api_stop(struct control_request *request)
 {
     const struct control *control = request->control;
     if (control->stop == NULL) {
-        control_refuse(request, 409,
+        control_refuse(request, REFUSAL_IN_A_RUN,
                        "this cluster belongs to a run of a scenario, and ends with it (process %d)",
                        (int)getpid());
         return;
@@ -87,7 +86,7 @@ static void on_taken(struct baseline_wait *wait, const char *error)
 {
     struct control_request *request = container_of(wait, struct control_request, baseline_wait);
     if (error != NULL)
-        control_refuse(request, 409, "no baseline was taken: %s", error);
+        control_refuse(request, REFUSAL_WRONG_STATE, "no baseline was taken: %s", error);
     else
         control_reply(request, json_pack("{s:b}", "taken", true));
 }
@@ -120,7 +119,8 @@ static void on_reset(struct baseline_wait *wait, const char *error)
     struct control_request *request = container_of(wait, struct control_request, baseline_wait);
     const struct cluster *cluster = request->control->cluster;
     if (error != NULL)
-        control_refuse(request, cluster->stopping ? 503 : 500, "%s", error);
+        control_refuse(request, cluster->stopping ? REFUSAL_INTERRUPTED : REFUSAL_FAILED, "%s",
+                       error);
     else
         control_reply(request, json_pack("{s:s, s:I, s:o}", "state", "ready", "took_ms",
                                          (json_int_t)((uv_hrtime() - request->began_ns) / 1000000),
@@ -134,16 +134,17 @@ void life_api_reset(struct control_request *request)
     const struct control *control = request->control;
     request->baseline_wait = (struct baseline_wait){.done = on_reset};
     if (!control_body_has(request, 0))
-        control_refuse(request, 400, "expected no body: a reset is for the whole cluster");
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected no body: a reset is for the whole cluster");
     else if (control->cluster->baseline == NULL)
-        control_refuse(request, 409,
+        control_refuse(request, REFUSAL_IN_A_RUN,
                        "this cluster belongs to a run of a scenario, which a reset would leave "
                        "without its history");
     else if (control->cluster->config->baseline_off)
-        control_refuse(request, 409,
+        control_refuse(request, REFUSAL_NOT_ENABLED,
                        "this cluster was started with --baseline off, which forbids resets");
     else if (control->starting)
-        control_refuse(request, 503, "the cluster is starting");
+        control_refuse(request, REFUSAL_STARTING, "the cluster is starting");
     else
         baseline_restore(control->cluster, &request->baseline_wait);
 }

@@ -358,7 +358,8 @@ void moves_begin(struct control_request *request)
     bool good = check_members(request->body, &wait_ms, &now, &error) &&
                 home_json_read_move(request->body, cluster_region_set(cluster), &error, &move);
     if (!good || !homes_at_rest(cluster, table, &error)) {
-        control_refuse(request, good ? 409 : 400, "%s", buf_text(&error));
+        control_refuse(request, good ? REFUSAL_WRONG_STATE : REFUSAL_BAD_VALUE, "%s",
+                       buf_text(&error));
         return;
     }
     move.at_ms = cluster->loop->wall_ms;

@@ -1275,10 +1275,11 @@ components:
         application/json:
           schema:
             type: object
-            required: [error, status, answer]
+            required: [error, status, code, answer]
             properties:
               error: {type: string, description: "The text to fail a test with, with causes and advice."}
               status: {type: integer, description: The HTTP status.}
+              code: {$ref: "#/components/schemas/RefusalCode"}
               answer: {description: What the route answers without `assert`.}
 
   parameters:
@@ -1342,14 +1343,28 @@ components:
     Refusal:
       description: The body of every answer whose status is 400 or more.
       type: object
-      required: [error, status]
+      required: [error, status, code]
       properties:
         error: {type: string, description: "The reason, in words."}
         status: {type: integer, description: The HTTP status.}
+        code: {$ref: "#/components/schemas/RefusalCode"}
         proxies:
           type: array
           items: {$ref: "#/components/schemas/Proxy"}
           description: Only from `POST /populate`, the proxies that it had made before it failed.
+
+    RefusalCode:
+      description: The reason, for programs. `reference/refusals.md` of the manual lists the codes. Later releases may
+        add more.
+      type: string
+
+    CommandRefusal:
+      description: The last line of standard error, if a command with `--json` refuses.
+      type: object
+      required: [code, error]
+      properties:
+        code: {$ref: "#/components/schemas/RefusalCode"}
+        error: {type: string, description: "The reason, in words."}
 
     Key:
       description: The key attributes of an item in DynamoDB's JSON, as GetItem takes them.

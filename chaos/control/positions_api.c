@@ -113,7 +113,7 @@ static void on_done(void *context, const struct positions_result *result)
     struct inquiry *inquiry = context;
     inquiry->request->control->inquiry_count--;
     if (result == NULL)
-        control_refuse(inquiry->request, 503, "%s",
+        control_refuse(inquiry->request, REFUSAL_INTERRUPTED, "%s",
                        cluster_interruption(inquiry->request->control->cluster));
     else
         control_reply(inquiry->request, inquiry->tell(inquiry, result));
@@ -127,10 +127,10 @@ static struct inquiry *inquiry_new(struct control_request *request, const char *
 {
     uint64_t id_set;
     if (!control_query_table(request) ||
-        !control_query_regions(request, regions_name, 400, &id_set))
+        !control_query_regions(request, regions_name, REFUSAL_BAD_VALUE, &id_set))
         return NULL;
     if (request->control->inquiry_count == CONTROL_INQUIRIES_MAX) {
-        control_refuse(request, 503,
+        control_refuse(request, REFUSAL_OVERLOADED,
                        "%d requests are waiting for the regions already: ask again later",
                        CONTROL_INQUIRIES_MAX);
         return NULL;

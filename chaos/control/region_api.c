@@ -51,7 +51,8 @@ void region_api_split(struct control_request *request)
 {
     const char *table = json_string_value(only_member(request, "table"));
     if (table == NULL || !table_name_allowed(table))
-        control_refuse(request, 400, "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
     else
         region_ask(request, (struct region_ask){"/tidemark/stream-split", request->body, on_split,
                                                 .once = true});
@@ -92,7 +93,7 @@ void region_api_range_split(struct control_request *request)
     if (json_unpack(request->body, "{s:s, s?s !}", "table", &table, "key", &key) != 0 ||
         !table_name_allowed(table))
         control_refuse(
-            request, 400,
+            request, REFUSAL_BAD_VALUE,
             "expected {\"table\": T}, and perhaps a text as \"key\", with " TABLE_NAME_EXPECTED);
     else
         region_ask(request, (struct region_ask){"/tidemark/range-split", request->body,
@@ -130,11 +131,14 @@ static void on_key_found(void *context, const struct http_answer *answer)
     const json_t *table = json_array_get(json_object_get(status, "tables"), 0);
     const char *name = json_get_text(request->body, "table"), *refusal;
     if (status == NULL || region == NULL || !region->started)
-        control_refuse(request, 503, "region %s gave no answer: ask again", request->region->name);
+        control_refuse(request, REFUSAL_NO_RESPONSE, "region %s gave no answer: ask again",
+                       request->region->name);
     else if (table == NULL)
-        control_refuse(request, 404, "region %s has no table %s", region->name, name);
+        control_refuse(request, REFUSAL_NO_SUCH_TABLE, "region %s has no table %s", region->name,
+                       name);
     else if ((refusal = switch_key(request, name, json_get_text(table, "kms_key"))) != NULL)
-        control_refuse(request, 409, "table %s in %s: %s", name, region->name, refusal);
+        control_refuse(request, REFUSAL_WRONG_STATE, "table %s in %s: %s", name, region->name,
+                       refusal);
     else if (view_is_settled(region))
         on_key_told(request, true);
     else
@@ -145,7 +149,8 @@ void region_api_key(struct control_request *request)
 {
     const char *table = json_string_value(only_member(request, "table"));
     if (table == NULL || !table_name_allowed(table)) {
-        control_refuse(request, 400, "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected {\"table\": T} with " TABLE_NAME_EXPECTED);
     } else if (region_ask_possible(request)) {
         char *path cleanup(text_release) = text_new("/tidemark/status?table=%s", table);
         region_call_send(request->region,
@@ -186,10 +191,11 @@ void region_api_setting(struct control_request *request)
     const json_t *ms = json_object_get(request->body, "ms");
     json_int_t value = json_is_integer(ms) ? json_integer_value(ms) : -1;
     if (value < 0 || value > SETTING_MS_MAX || json_object_size(request->body) != 1U + has_share)
-        control_refuse(request, 400, "expected {\"ms\": N} with a whole number from 0 to %lld",
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected {\"ms\": N} with a whole number from 0 to %lld",
                        (long long)SETTING_MS_MAX);
     else if (percent_of(request) < 1 || percent_of(request) > 100)
-        control_refuse(request, 400,
+        control_refuse(request, REFUSAL_BAD_VALUE,
                        "expected {\"ms\": N, \"percent\": P} with a whole P from 1 to 100");
     else
         region_ask(request, (struct region_ask){info->route, request->body, .done = on_set});
@@ -229,7 +235,7 @@ static void ask_zones(struct control_request *request)
 static bool check_zone(struct control_request *request)
 {
     return zone_find(json_string_value(only_member(request, "zone"))) != 0 ||
-           control_refuse(request, 400, "expected {\"zone\": Z} with a, b or c");
+           control_refuse(request, REFUSAL_BAD_VALUE, "expected {\"zone\": Z} with a, b or c");
 }
 
 void region_api_zone(struct control_request *request)
@@ -241,7 +247,8 @@ void region_api_zone(struct control_request *request)
 void region_api_metadata(struct control_request *request)
 {
     if (json_object_size(request->body) > 0)
-        control_refuse(request, 400, "expected no members: the zones share their metadata");
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected no members: the zones share their metadata");
     else
         ask_zones(request);
 }
@@ -278,7 +285,8 @@ static json_t *on_scrubbed(struct control_request *request, const json_t *respon
 void region_api_scrub(struct control_request *request)
 {
     if (json_object_size(request->body) > 0)
-        control_refuse(request, 400, "expected no members: a scrub compares all copies");
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected no members: a scrub compares all copies");
     else
         region_ask(request, (struct region_ask){"/tidemark/scrub", .done = on_scrubbed,
                                                 .timeout_ms = REGION_SCRUB_MS_MAX});
@@ -301,7 +309,7 @@ static void on_faults_sent(struct cluster_wait *wait, bool answered)
     if (answered)
         control_reply(request, describe_faults(request));
     else
-        control_refuse(request, 503,
+        control_refuse(request, REFUSAL_NO_RESPONSE,
                        "region %s gave no answer, so the change may not hold yet: ask again",
                        request->region->name);
 }
@@ -313,7 +321,7 @@ static bool read_fault(struct control_request *request, enum api_fault_verb verb
     if (exchange_request(request->exchange)->body.len == 0)
         request->body = json_object();
     return api_fault_read(verb, request->body, &error, ret) ||
-           control_refuse(request, 400, "%s", buf_text(&error));
+           control_refuse(request, REFUSAL_BAD_VALUE, "%s", buf_text(&error));
 }
 
 /* The newest fault is the first line of what the command prints. */
@@ -345,7 +353,7 @@ void region_api_faults(struct control_request *request)
         api_fault_heal(&region->api.faults, &fault);
     } else if (!api_fault_add(&region->api.faults, &fault)) {
         control_refuse(
-            request, 409,
+            request, REFUSAL_LIMIT_REACHED,
             "region %s has %d such faults, which is the limit: `tidemark api heal %s` ends them",
             region->name, FAULTS_STANDING_MAX, region->name);
         return;

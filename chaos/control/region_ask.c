@@ -17,16 +17,17 @@ static void on_answer(void *context, const struct http_answer *answer)
     const char *name = request->region->name;
     json_t *response cleanup(json_release) = region_json_parse(answer->body);
     const char *error = json_get_text(response, "error");
+    if (answer->status >= 400)
+        request->partial = json_pack("{s:i}", "status", answer->status);
     if (answer->status == 200 && response != NULL)
         control_reply(request, request->region_done(request, response));
     else if (answer->status == 0)
-        control_refuse(request, 503,
+        control_refuse(request, REFUSAL_NO_RESPONSE,
                        "region %s gave no answer (%s): it may have done it or not; see `tidemark "
                        "status`, and ask again",
                        name, answer->failure);
     else
-        control_refuse(request, answer->status >= 400 ? answer->status : 500,
-                       "region %s refuses: %s", name,
+        control_refuse(request, REFUSAL_REGION_REFUSED, "region %s refuses: %s", name,
                        error != NULL ? error : "it does not say why");
 }
 
@@ -36,22 +37,22 @@ bool region_ask_possible(struct control_request *request)
     const char *name = region->name;
     if (region->witness)
         return control_refuse(
-            request, 409,
+            request, REFUSAL_WRONG_STATE,
             "region %s holds a witness, which has no items, indexes or streams: name a "
             "region that has",
             name);
     if (region->state == REGION_DEAD)
         return control_refuse(
-            request, 409,
+            request, REFUSAL_REGION_NOT_RUNNING,
             "region %s is dead and can't be told: `tidemark region restart %s` starts it", name,
             name);
     if (region->state == REGION_PAUSED)
         return control_refuse(
-            request, 409,
+            request, REFUSAL_REGION_NOT_RUNNING,
             "region %s is paused and can't be told: `tidemark region resume %s` lets it run on",
             name, name);
     if (region->state == REGION_STARTING)
-        return control_refuse(request, 409,
+        return control_refuse(request, REFUSAL_REGION_NOT_RUNNING,
                               "region %s is still starting: ask again once it is running", name);
     return true;
 }

@@ -60,7 +60,8 @@ bool control_query_text(struct control_request *request, const char *name, size_
 {
     struct bytes text = control_query(request, name);
     return text.at == NULL || (text.len > 0 && decode(text, ' ', size, to)) ||
-           control_refuse(request, 400, "%s: expected 1 to %zu bytes of text", name, size - 1);
+           control_refuse(request, REFUSAL_BAD_VALUE, "%s: expected 1 to %zu bytes of text", name,
+                          size - 1);
 }
 
 static bool split_path(struct control_request *request)
@@ -120,9 +121,9 @@ static bool find_region(struct control_request *request, struct bytes name)
     cluster_names(cluster, true, &names);
     if (!cluster->config->only_regions && region_id_find(name) != REGION_ID_NONE)
         buf_append_text(&names, ". It starts at its first request, or with `up --regions`");
-    return control_refuse(request, 404, "no region '%.*s' in this cluster: expected one of %s",
-                          name.len < 64 ? (int)name.len : 64, (const char *)name.at,
-                          buf_text(&names));
+    return control_refuse(
+        request, REFUSAL_NO_SUCH_REGION, "no region '%.*s' in this cluster: expected one of %s",
+        name.len < 64 ? (int)name.len : 64, (const char *)name.at, buf_text(&names));
 }
 
 static bool find_link(struct control_request *request, struct bytes to)
@@ -137,31 +138,31 @@ static bool find_link(struct control_request *request, struct bytes to)
         json_object_get(request->body, "Both") != NULL ||
         json_has_text(request->body, "direction", "both") ||
         control_query(request, "both").at != NULL)
-        return control_refuse(request, 400,
+        return control_refuse(request, REFUSAL_BAD_VALUE,
                               "expected the body's member \"both\" with true or false");
     if (json_is_true(both))
         request->back = cluster_find_link(request->control->cluster, request->region, from);
     return request->link != NULL ||
-           control_refuse(request, 400, "a link joins two regions, and %s was named twice",
-                          from->name);
+           control_refuse(request, REFUSAL_BAD_VALUE,
+                          "a link joins two regions, and %s was named twice", from->name);
 }
 
 static bool find_proxy(struct control_request *request, struct bytes name)
 {
     request->proxy = proxy_find(&request->control->cluster->proxies, (const char *)name.at);
-    return request->proxy != NULL || control_refuse(request, 404, "proxy not found");
+    return request->proxy != NULL || control_refuse(request, REFUSAL_NOT_FOUND, "proxy not found");
 }
 
 static bool find_toxic(struct control_request *request, struct bytes name)
 {
     request->toxic = proxy_find_toxic(request->proxy, (const char *)name.at);
-    return request->toxic != NULL || control_refuse(request, 404, "toxic not found");
+    return request->toxic != NULL || control_refuse(request, REFUSAL_NOT_FOUND, "toxic not found");
 }
 
 static bool find_table(struct control_request *request, struct bytes name)
 {
     return control_set_table(request, name) ||
-           control_refuse(request, 400, "expected " TABLE_NAME_EXPECTED);
+           control_refuse(request, REFUSAL_BAD_VALUE, "expected " TABLE_NAME_EXPECTED);
 }
 
 static const struct {
@@ -215,7 +216,8 @@ void router_refuse_path(struct control_request *request)
                                        (size_t)((const char *)noun.at - route->path) + noun.len));
     }
     add_choice(choices, bytes_literal("/ for the console"));
-    control_refuse(request, 404, "no such route: expected %s", join_choices(choices, &text));
+    control_refuse(request, REFUSAL_NO_SUCH_ROUTE, "no such route: expected %s",
+                   join_choices(choices, &text));
 }
 
 /* For a row /v1/NOUNs/.../{verb} after those that it stands in for. */
@@ -229,7 +231,7 @@ void router_refuse_verb(struct control_request *request)
         if (bytes_is(router_segment(route, 1), nouns) && router_segment(route, last).at != NULL &&
             strcmp(route->method, request->route->method) == 0)
             add_choice(choices, router_segment(route, last));
-    control_refuse(request, 404, "'%.32s' can't be done to a %.*s: expected %s",
+    control_refuse(request, REFUSAL_NO_SUCH_ROUTE, "'%.32s' can't be done to a %.*s: expected %s",
                    request->path[last], (int)strlen(nouns) - 1, nouns,
                    join_choices(choices, &text));
 }
@@ -238,7 +240,7 @@ static void refuse_method(struct control_request *request)
 {
     struct buf text cleanup(buf_deinit) = {0};
     if (!router_is_v1(request->route)) {
-        control_refuse(request, 405, "method not allowed");
+        control_refuse(request, REFUSAL_WRONG_METHOD, "method not allowed");
         return;
     }
     json_t *choices = json_object();
@@ -246,7 +248,8 @@ static void refuse_method(struct control_request *request)
         if (matches(route, request) &&
             (route == request->route || !(route->flags & ROUTE_UNLISTED)))
             add_choice(choices, bytes_text(route->method));
-    control_refuse(request, 405, "method not allowed: expected %s", join_choices(choices, &text));
+    control_refuse(request, REFUSAL_WRONG_METHOD, "method not allowed: expected %s",
+                   join_choices(choices, &text));
 }
 
 /* ---- Serving ---- */
@@ -257,7 +260,7 @@ static void wait_for_reset(struct control_request *request)
     if (backlog_add(&control->backlog, request->exchange))
         (void)control_take_exchange(request);
     else
-        control_refuse(request, 503, "%s", cluster_interruption(control->cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s", cluster_interruption(control->cluster));
 }
 
 static bool is_held(struct control_request *request)
@@ -274,7 +277,7 @@ static bool read_assert(struct control_request *request)
 {
     return control_query_flag(request, "assert", &request->asserts) &&
            (!request->asserts || request->route->assertion != NULL ||
-            control_refuse(request, 400, "assert: this route has no assertion"));
+            control_refuse(request, REFUSAL_BAD_VALUE, "assert: this route has no assertion"));
 }
 
 void router_serve(struct control_request *request)
@@ -284,7 +287,8 @@ void router_serve(struct control_request *request)
     request->route = route;
     if (exchange_request(request->exchange)->body.len > CONTROL_BODY_MAX &&
         (route == NULL || !(route->flags & ROUTE_LARGE_BODY))) {
-        control_refuse(request, 413, "the body has more than %d bytes", CONTROL_BODY_MAX);
+        control_refuse(request, REFUSAL_BODY_TOO_LARGE, "the body has more than %d bytes",
+                       CONTROL_BODY_MAX);
         return;
     }
     if (route == NULL) {
@@ -301,7 +305,7 @@ void router_serve(struct control_request *request)
     if (!method_allowed)
         refuse_method(request);
     else if (request->control->starting && route->flags & ROUTE_AFTER_START)
-        control_refuse(request, 503, "the cluster is starting");
+        control_refuse(request, REFUSAL_STARTING, "the cluster is starting");
     else if (read_assert(request) && !is_held(request))
         route->serve(request);
 }

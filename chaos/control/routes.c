@@ -21,7 +21,7 @@ static void ask_faults(struct control_request *request)
     if (faults->serve != NULL)
         faults->serve(faults->context, request);
     else
-        control_refuse(request, 503, "the cluster is stopping");
+        control_refuse(request, REFUSAL_INTERRUPTED, "the cluster is stopping");
 }
 
 static void ask_explore(struct control_request *request)
@@ -30,7 +30,8 @@ static void ask_explore(struct control_request *request)
     if (control->explore.serve != NULL && life_api_has_baseline(control))
         control->explore.serve(control->explore.context, request);
     else
-        control_refuse(request, 409, "a search needs a cluster of `tidemark up` that can be reset");
+        control_refuse(request, REFUSAL_NOT_ENABLED,
+                       "a search needs a cluster of `tidemark up` that can be reset");
 }
 
 /* clang-format off */

@@ -11,11 +11,12 @@ static struct stack *find_stack(struct control_request *request)
 {
     struct stack *stack = stacks_find(request->region);
     if (!control_body_has(request, 0))
-        control_refuse(request, 400, "expected no body");
+        control_refuse(request, REFUSAL_BAD_VALUE, "expected no body");
     else if (request->control->cluster->stacks == NULL)
-        control_refuse(request, 409, SERVICE_ABSENT);
+        control_refuse(request, REFUSAL_NO_SERVICE, SERVICE_ABSENT);
     else if (stack == NULL)
-        control_refuse(request, 409, "%s has no instance of the service", request->region->name);
+        control_refuse(request, REFUSAL_NO_SERVICE, "%s has no instance of the service",
+                       request->region->name);
     else
         return stack;
     return NULL;
@@ -29,7 +30,7 @@ static void on_settled(struct cluster_wait *wait, bool reached)
     if (stack->state == COPY_RUNNING)
         control_reply(request, stack_describe(stack));
     else
-        control_refuse(request, 500, "%s",
+        control_refuse(request, REFUSAL_SERVICE_FAILED, "%s",
                        stack->failure != NULL ? stack->failure
                                               : "the service was stopped before it answered");
 }
@@ -41,8 +42,9 @@ void service_api_restart(struct control_request *request)
     if (stack == NULL)
         return;
     if (region->state != REGION_RUNNING) {
-        control_refuse(request, 409, "region %s is %s, and its service runs only with it",
-                       region->name, region_state_name(region->state));
+        control_refuse(request, REFUSAL_REGION_NOT_RUNNING,
+                       "region %s is %s, and its service runs only with it", region->name,
+                       region_state_name(region->state));
     } else {
         stack->killed |=
             stack->state != COPY_DEAD; /* so that the report has the restart as a fault */
@@ -80,5 +82,5 @@ void service_api_route(struct control_request *request)
     if (stacks_set_controls(stack->stacks, on, bit ^ on, false, command, &error))
         control_reply(request, stack_describe(stack));
     else
-        control_refuse(request, 409, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_ROUTING_CONTROL, "%s", buf_text(&error));
 }

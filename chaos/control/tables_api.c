@@ -130,7 +130,8 @@ static json_t *notes_of(struct table_plans *plans)
 }
 
 /* `error` is NULL after a success. */
-static void finish(struct tables_job *job, int status, const char *prefix, const char *error)
+static void finish(struct tables_job *job, enum refusal refusal, const char *prefix,
+                   const char *error)
 {
     if (job->request != NULL && error == NULL) {
         control_reply(take_request(job), json_pack("{s:o, s:o}", "tables", load_report(job->load),
@@ -138,7 +139,7 @@ static void finish(struct tables_job *job, int status, const char *prefix, const
     } else if (job->request != NULL) {
         struct bytes shown = utf8_prefix(bytes_text(error), REFUSAL_BYTES_MAX);
         shown.len -= shown.len > 0 && shown.at[shown.len - 1] == '\n';
-        control_refuse(take_request(job), status, "%s%.*s", prefix, (int)shown.len,
+        control_refuse(take_request(job), refusal, "%s%.*s", prefix, (int)shown.len,
                        (const char *)shown.at);
     }
     uv_close((uv_handle_t *)&job->closer, on_closed);
@@ -150,7 +151,8 @@ void tables_api_stop(struct control *control)
     if (job == NULL)
         return;
     const char *why = cluster_interruption(control->cluster);
-    control_refuse(take_request(job), 503, "%s", why != NULL ? why : "the cluster is stopping");
+    control_refuse(take_request(job), REFUSAL_INTERRUPTED, "%s",
+                   why != NULL ? why : "the cluster is stopping");
     if (job->loading) { /* the worker thread and the baseline call back in any case */
         load_cancel(job->load);
         uv_close((uv_handle_t *)&job->closer, on_closed);
@@ -161,7 +163,8 @@ void tables_api_stop(struct control *control)
 
 static void on_taken(struct baseline_wait *wait, const char *error)
 {
-    finish(container_of(wait, struct tables_job, baseline), 409, "no baseline was taken: ", error);
+    finish(container_of(wait, struct tables_job, baseline), REFUSAL_WRONG_STATE,
+           "no baseline was taken: ", error);
 }
 
 static void on_loaded(void *context, const char *error)
@@ -172,7 +175,7 @@ static void on_loaded(void *context, const char *error)
     if (error == NULL && life_api_has_baseline(job->control))
         baseline_take(job->control->cluster, &job->baseline);
     else
-        finish(job, 409, "", error);
+        finish(job, REFUSAL_WRONG_STATE, "", error);
 }
 
 static void on_read(uv_work_t *work, int status)
@@ -181,7 +184,7 @@ static void on_read(uv_work_t *work, int status)
     check(status == 0);
     buf_deinit(&job->body);
     if (job->request == NULL || !job->good) {
-        finish(job, 400, "", buf_text(&job->error));
+        finish(job, REFUSAL_BAD_FILE, "", buf_text(&job->error));
         return;
     }
     struct cluster *cluster = job->control->cluster;
@@ -198,11 +201,12 @@ void tables_api_load(struct control_request *request)
     struct control *control = request->control;
     struct cluster *cluster = control->cluster;
     if (cluster->stopping) {
-        control_refuse(request, 503, "%s", cluster_interruption(cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s", cluster_interruption(cluster));
         return;
     }
     if (control->tables_job != NULL) {
-        control_refuse(request, 409, "another load is under way: ask again when it has ended");
+        control_refuse(request, REFUSAL_BUSY,
+                       "another load is under way: ask again when it has ended");
         return;
     }
     struct tables_job *job = control->tables_job = xmalloc(sizeof(*job));

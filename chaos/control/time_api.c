@@ -59,7 +59,8 @@ void time_api_set_clock(struct control_request *request)
 {
     struct clock trial = {0};
     if (json_object_size(request->body) == 0 || !clock_set_json(&trial, 0, request->body))
-        control_refuse(request, 400, "expected " CLOCK_JSON_EXPECTED ", or one of them");
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected " CLOCK_JSON_EXPECTED ", or one of them");
     else
         ask_or_keep(request,
                     (struct region_ask){"/tidemark/clock", request->body, .done = on_clock});
@@ -117,7 +118,7 @@ void time_api_sweep(struct control_request *request)
     if (control_body_has(request, table_name_allowed(table) ? 1 : 0))
         region_ask(request, ask);
     else
-        control_refuse(request, 400,
+        control_refuse(request, REFUSAL_BAD_VALUE,
                        "expected no body, or {\"table\": T} with " TABLE_NAME_EXPECTED);
 }
 
@@ -129,5 +130,6 @@ void time_api_hold(struct control_request *request)
     if (control_body_has(request, 0))
         ask_or_keep(request, ask);
     else
-        control_refuse(request, 400, "expected no body: a hold is for all tables of the region");
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected no body: a hold is for all tables of the region");
 }

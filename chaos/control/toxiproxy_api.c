@@ -27,7 +27,7 @@ struct wanted {
 static bool has_body(struct control_request *request)
 {
     return request->body != NULL ||
-           control_refuse(request, 400, "bad request body: %s", request->body_error);
+           control_refuse(request, REFUSAL_BAD_VALUE, "bad request body: %s", request->body_error);
 }
 
 static struct proxy_set *proxies_of(struct control_request *request)
@@ -102,7 +102,8 @@ static bool read_text(struct control_request *request, json_t *body, const char 
     if (value == NULL || json_is_null(value))
         return true;
     if (!json_is_string(value))
-        return control_refuse(request, 400, "bad request body: %s must be a string", field);
+        return control_refuse(request, REFUSAL_BAD_VALUE, "bad request body: %s must be a string",
+                              field);
     if (json_string_length(value) > 0)
         *ret = json_string_value(value);
     return true;
@@ -119,11 +120,11 @@ static bool read_address(struct control_request *request, json_t *body, const ch
     if (text == NULL)
         return true;
     if (!address_parse(bytes_text(text), address))
-        return control_refuse(request, 400, "bad request body: %s '%.64s': %s", field, text,
-                              address_expected);
+        return control_refuse(request, REFUSAL_BAD_VALUE, "bad request body: %s '%.64s': %s", field,
+                              text, address_expected);
     if (strcmp(field, "listen") == 0) {
         if (!address_numeric(address, &numeric))
-            return control_refuse(request, 400,
+            return control_refuse(request, REFUSAL_BAD_VALUE,
                                   "bad request body: listen '%.64s': expected an IP address", text);
         if (strcmp(address->host, "localhost") == 0)
             snprintf(address->host, sizeof(address->host), "127.0.0.1");
@@ -135,14 +136,16 @@ static bool read_address(struct control_request *request, json_t *body, const ch
 static bool read_proxy(struct control_request *request, json_t *body, struct wanted *wanted)
 {
     if (!json_is_object(body))
-        return control_refuse(request, 400, "bad request body: an object was expected");
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "bad request body: an object was expected");
     if (!read_text(request, body, "name", &wanted->name) ||
         !read_address(request, body, "listen", &wanted->listen, &wanted->has_listen) ||
         !read_address(request, body, "upstream", &wanted->upstream, &wanted->has_upstream))
         return false;
     json_t *enabled = json_object_get(body, "enabled");
     if (enabled != NULL && !json_is_boolean(enabled) && !json_is_null(enabled))
-        return control_refuse(request, 400, "bad request body: enabled must be true or false");
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "bad request body: enabled must be true or false");
     if (json_is_boolean(enabled))
         wanted->enabled = json_is_true(enabled);
     return true;
@@ -159,12 +162,13 @@ static bool read_new_proxy(struct control_request *request, json_t *body, size_t
     if (number > 0)
         snprintf(where, sizeof(where), " at proxy %zu", number);
     if (wanted->name == NULL)
-        return control_refuse(request, 400, "missing required field: name%s", where);
+        return control_refuse(request, REFUSAL_BAD_VALUE, "missing required field: name%s", where);
     if (!wanted->has_upstream)
-        return control_refuse(request, 400, "missing required field: upstream%s", where);
+        return control_refuse(request, REFUSAL_BAD_VALUE, "missing required field: upstream%s",
+                              where);
     if (strlen(wanted->name) > PROXY_NAME_MAX)
-        return control_refuse(request, 400, "bad request body: name is longer than %d bytes",
-                              PROXY_NAME_MAX);
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "bad request body: name is longer than %d bytes", PROXY_NAME_MAX);
     return true;
 }
 
@@ -187,7 +191,8 @@ static bool switch_proxy(struct control_request *request, struct proxy *proxy, b
         return true;
     char listen[ADDRESS_MAX];
     address_print(&proxy->listen, listen);
-    return control_refuse(request, 500, "listen tcp %s: bind: %s", listen, strerror(-failed));
+    return control_refuse(request, REFUSAL_FAILED, "listen tcp %s: bind: %s", listen,
+                          strerror(-failed));
 }
 
 /* Sets request->proxy. */
@@ -195,10 +200,10 @@ static bool create_proxy(struct control_request *request, const struct wanted *w
 {
     struct proxy_set *set = proxies_of(request);
     if (proxy_find(set, wanted->name) != NULL)
-        return control_refuse(request, 409, "proxy already exists");
+        return control_refuse(request, REFUSAL_ALREADY_EXISTS, "proxy already exists");
     if (set->count >= PROXIES_MAX)
-        return control_refuse(request, 400, "there are %d proxies already: delete some first",
-                              PROXIES_MAX);
+        return control_refuse(request, REFUSAL_TOO_MANY,
+                              "there are %d proxies already: delete some first", PROXIES_MAX);
     struct proxy *proxy = proxy_new(set, wanted->name, &wanted->listen, &wanted->upstream, false);
     if (!switch_proxy(request, proxy, wanted->enabled)) {
         proxy_free(proxy);
@@ -225,7 +230,7 @@ static bool refuse_link(struct control_request *request, const struct proxy *pro
                         const char *verb)
 {
     return control_refuse(
-        request, 403,
+        request, REFUSAL_LINK_IS_FIXED,
         "%s is a link of this cluster and can't be %s: cut it (enabled: false) or give it "
         "toxics instead",
         proxy->name, verb);
@@ -273,18 +278,20 @@ static bool populate(struct control_request *request, json_t *made)
     if (!has_body(request))
         return false;
     if (!json_is_array(request->body))
-        return control_refuse(request, 400, "bad request body: an array was expected");
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "bad request body: an array was expected");
     size_t count = json_array_size(request->body);
     if (count > PROXIES_MAX)
-        return control_refuse(request, 400, "bad request body: more than %d proxies", PROXIES_MAX);
+        return control_refuse(request, REFUSAL_TOO_MANY, "bad request body: more than %d proxies",
+                              PROXIES_MAX);
     struct wanted *wanted cleanup(array_free) = xcalloc(count, sizeof(*wanted));
     bool good = true;
     for (size_t i = 0; i < count && good; i++) {
         good = read_new_proxy(request, json_array_get(request->body, i), i + 1, &wanted[i]);
         for (size_t j = 0; j < i && good; j++)
             if (strcmp(wanted[i].name, wanted[j].name) == 0)
-                good =
-                    control_refuse(request, 400, "duplicate proxy name \"%.64s\"", wanted[i].name);
+                good = control_refuse(request, REFUSAL_BAD_VALUE, "duplicate proxy name \"%.64s\"",
+                                      wanted[i].name);
     }
     for (size_t i = 0; i < count && good; i++) {
         good = add_or_replace(request, &wanted[i]);
@@ -310,7 +317,7 @@ void toxiproxy_api_reset(struct control_request *request)
     if (failed == 0)
         control_reply(request, NULL);
     else
-        control_refuse(request, 500, "a proxy can't listen: %s", strerror(-failed));
+        control_refuse(request, REFUSAL_FAILED, "a proxy can't listen: %s", strerror(-failed));
 }
 
 void toxiproxy_api_populate(struct control_request *request)
@@ -372,12 +379,13 @@ static bool read_toxic(struct control_request *request, struct toxic **ret)
     struct buf reason cleanup(buf_deinit) = {0};
     switch (toxic_decode(request->body, &reason, ret)) {
     case TOXIC_BAD_BODY:
-        return control_refuse(request, 400, "bad request body: %s", buf_text(&reason));
+        return control_refuse(request, REFUSAL_BAD_VALUE, "bad request body: %s",
+                              buf_text(&reason));
     case TOXIC_BAD_STREAM:
-        return control_refuse(request, 400,
+        return control_refuse(request, REFUSAL_BAD_VALUE,
                               "stream was invalid, can be either upstream or downstream");
     case TOXIC_BAD_TYPE:
-        return control_refuse(request, 400, "invalid toxic type");
+        return control_refuse(request, REFUSAL_BAD_VALUE, "invalid toxic type");
     case TOXIC_OK:
         break;
     }
@@ -395,10 +403,11 @@ void toxiproxy_api_create_toxic(struct control_request *request)
         list_each(link, spare, &proxy->toxics[i]) count++;
     if (proxy_find_toxic(proxy, toxic->name) != NULL) {
         toxic_free(toxic);
-        control_refuse(request, 409, "toxic already exists");
+        control_refuse(request, REFUSAL_ALREADY_EXISTS, "toxic already exists");
     } else if (count >= PROXY_TOXICS_MAX) {
         toxic_free(toxic);
-        control_refuse(request, 400, "a proxy has at most %d toxics", PROXY_TOXICS_MAX);
+        control_refuse(request, REFUSAL_TOO_MANY, "a proxy has at most %d toxics",
+                       PROXY_TOXICS_MAX);
     } else {
         proxy_add_toxic(proxy, toxic);
         note_toxic(request, toxic->name, "added");
@@ -418,7 +427,7 @@ void toxiproxy_api_update_toxic(struct control_request *request)
         return;
     struct toxic changed = *request->toxic;
     if (toxic_update(&changed, request->body, &reason) != TOXIC_OK) {
-        control_refuse(request, 400, "bad request body: %s", buf_text(&reason));
+        control_refuse(request, REFUSAL_BAD_VALUE, "bad request body: %s", buf_text(&reason));
         return;
     }
     proxy_update_toxic(request->proxy, request->toxic, &changed);

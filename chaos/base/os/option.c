@@ -262,19 +262,37 @@ static struct argp argp_of(const struct option_command *command,
                          .children = children};
 }
 
+/* Looks for --json before parsing, because argp ends the process at the first mistake. */
+static bool has_json_word(const struct option_row *json, int argc, char **argv)
+{
+    for (int i = 1; i < argc && strcmp(argv[i], "--") != 0; i++)
+        if (strcmp(argv[i], "--json") == 0 || (json->letter == 'j' && strcmp(argv[i], "-j") == 0))
+            return true;
+    return false;
+}
+
 void option_parse(const struct option_command *command, int argc, char **argv, void *arguments,
                   struct option_words *ret_words)
 {
     struct parsing parsing = {command, arguments, ret_words};
     struct argp_option options[OPTION_ROWS_MAX];
     const struct argp argp = argp_of(command, options);
-    for (const struct option_row *row = command->options; row->help != NULL; row++)
+    const struct option_row *json = NULL;
+    for (const struct option_row *row = command->options; row->help != NULL; row++) {
         if (row->initial != 0)
             memcpy((char *)arguments + row->offset, &row->initial, sizeof(row->initial));
+        if (row->name != NULL && row->kind == OPTION_TRUTH && strcmp(row->name, "json") == 0)
+            json = row;
+    }
     ret_words->count = 0;
     argp_err_exit_status = EXIT_USAGE;
     argv[0] = (char *)(uintptr_t)command->name; /* it is only printed */
+    terminal_set_json(json != NULL && has_json_word(json, argc, argv));
+    terminal_keep_refusal(refusal_code(REFUSAL_BAD_OPTION).text,
+                          refusal_meaning(REFUSAL_BAD_OPTION));
     argp_parse(&argp, argc, argv, ARGP_IN_ORDER, NULL, &parsing);
+    terminal_forget_refusal();
+    terminal_set_json(json != NULL && *((const bool *)arguments + json->offset));
 }
 
 void option_help(const struct option_command *command, FILE *to)

@@ -7,11 +7,14 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <poll.h>
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
 
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/unicode.h"
 
@@ -99,6 +102,38 @@ void terminal_write_sequence(const char *sequence)
     (void)file_write_all(STDOUT_FILENO, sequence, strlen(sequence));
 }
 
+/* ---- The refusal as JSON ---- */
+
+static bool wants_json;
+static json_t *first_refusal;
+
+void terminal_set_json(bool json)
+{
+    wants_json = json;
+}
+
+void terminal_keep_refusal(const char *code, const char *message)
+{
+    if (first_refusal == NULL)
+        first_refusal =
+            json_pack("{s:o, s:o}", "code", text_json_new(code), "error", text_json_new(message));
+}
+
+void terminal_forget_refusal(void)
+{
+    json_decref(first_refusal);
+    first_refusal = NULL;
+}
+
+static void print_refusal(int exit_code, void *unused)
+{
+    (void)unused;
+    char *line cleanup(text_release) = json_dumps(first_refusal, JSON_COMPACT);
+    if (wants_json && exit_code != EXIT_DONE && line != NULL)
+        fprintf(stderr, "%s\n", line);
+    terminal_forget_refusal();
+}
+
 /* ---- Output that is lost ---- */
 
 /* Of a pipe or a socket; asked beforehand, as the error that stuck does not say its reason. */
@@ -138,7 +173,7 @@ void terminal_begin(void)
     occupy_standard_descriptors();
     stdout = open_escaped(&output, isatty(STDOUT_FILENO) ? _IOLBF : _IOFBF);
     stderr = open_escaped(&errors, _IONBF);
-    check(atexit(at_exit) == 0);
+    check(atexit(at_exit) == 0 && on_exit(print_refusal, NULL) == 0);
 }
 
 void terminal_print_lines(struct bytes text)
@@ -150,8 +185,13 @@ void terminal_print_lines(struct bytes text)
     }
 }
 
-int terminal_refuse(const char *reason)
+int terminal_refuse(enum refusal refusal, const char *format, ...)
 {
-    terminal_print_lines(bytes_text(reason));
+    va_list arguments;
+    va_start(arguments, format);
+    char *message cleanup(text_release) = text_new_list(format, arguments);
+    va_end(arguments);
+    terminal_print_lines(bytes_text(message));
+    terminal_keep_refusal(refusal_code(refusal).text, message);
     return EXIT_USAGE;
 }

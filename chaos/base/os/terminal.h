@@ -11,6 +11,7 @@
  * stdout and stderr write each one but a tab and a newline as \uXXXX. In JSON that means the same.
  */
 
+#include "chaos/base/text/refusal.h"
 #include "conflict/base/bytes.h"
 
 enum { EXIT_DONE = 0, EXIT_FAILED = 1, EXIT_USAGE = 2, EXIT_UNKNOWN = 3 };
@@ -23,7 +24,18 @@ bool terminal_has_colour(void);
 void terminal_write_sequence(const char *sequence);
 /* Each line of the text to standard error, after our name. */
 void terminal_print_lines(struct bytes text);
-/* Prints the reason likewise, and returns EXIT_USAGE. */
-int terminal_refuse(const char *reason);
+
+/* ---- Refusals ----
+ *
+ * With --json, a command that does not exit with 0 ends standard error with its first refusal, as
+ * one line of JSON. Standard output stays empty, so that no script takes a refusal for a result. */
+
+void terminal_set_json(bool json);
+/* Prints the message as terminal_print_lines does, keeps the refusal, and returns EXIT_USAGE. */
+int terminal_refuse(enum refusal refusal, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+/* Keeps a refusal whose message someone else prints. */
+void terminal_keep_refusal(const char *code, const char *message);
+void terminal_forget_refusal(void);
 
 #endif

@@ -53,7 +53,9 @@ static uint64_t now_ms(void)
 
 static void refuse_busy(struct explore_api *api, const char *error)
 {
-    control_refuse(steal(&api->busy), api->control->cluster->stopping ? 503 : 500, "%s", error);
+    control_refuse(steal(&api->busy),
+                   api->control->cluster->stopping ? REFUSAL_INTERRUPTED : REFUSAL_FAILED, "%s",
+                   error);
 }
 
 /* ---- The end of a run ---- */
@@ -88,7 +90,7 @@ static void take_result(struct explore_api *api, struct control_request *request
     struct buf error cleanup(buf_deinit) = {0};
     struct planner_result result;
     if (!search_read_result(request->body, &error, &result)) {
-        control_refuse(request, 400, "%s", buf_text(&error));
+        control_refuse(request, REFUSAL_BAD_VALUE, "%s", buf_text(&error));
         return;
     }
     if (api->run.abandoned && result.end == PLANNER_TIMED_OUT)
@@ -105,9 +107,11 @@ static void on_converged(void *context, const struct positions_result *result)
 {
     struct control_request *request = context;
     if (result == NULL)
-        control_refuse(request, 503, "%s", cluster_interruption(request->control->cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s",
+                       cluster_interruption(request->control->cluster));
     else if (!result->gap.closed)
-        control_refuse(request, 503, "the Regions did not converge within %d s of healing",
+        control_refuse(request, REFUSAL_TIMED_OUT,
+                       "the Regions did not converge within %d s of healing",
                        CONVERGE_MS_MAX / 1000);
     else
         control_reply(request, json_pack("{s:I}", "waited_ms", (json_int_t)result->waited_ms));
@@ -122,8 +126,8 @@ static void heal(struct explore_api *api, struct control_request *request)
 {
     const struct control_faults *faults = &api->control->faults;
     if (faults->heal == NULL) {
-        control_refuse(request, 409, "a check needs a cluster of at most %d Regions",
-                       SCENARIO_REGIONS_MAX);
+        control_refuse(request, REFUSAL_LIMIT_REACHED,
+                       "a check needs a cluster of at most %d Regions", SCENARIO_REGIONS_MAX);
         return;
     }
     stop_clock(api);
@@ -190,7 +194,7 @@ static void wait_for_event(struct explore_api *api, struct control_request *requ
         return;
     }
     if (run->waiter != NULL)
-        control_refuse(run->waiter, 409, "a later request waits for this run");
+        control_refuse(run->waiter, REFUSAL_SUPERSEDED, "a later request waits for this run");
     run->waiter = request;
     if (run->crashes > 0) {
         run->crashes--;
@@ -293,7 +297,8 @@ static void on_settled(void *context, const struct positions_result *result)
 {
     struct explore_api *api = context;
     if (result == NULL) {
-        control_refuse(steal(&api->busy), 503, "%s", cluster_interruption(api->control->cluster));
+        control_refuse(steal(&api->busy), REFUSAL_INTERRUPTED, "%s",
+                       cluster_interruption(api->control->cluster));
         return;
     }
     api->baseline_wait = (struct baseline_wait){.done = on_pushed};
@@ -318,7 +323,7 @@ static void await_quiet(uv_timer_t *timer)
         uv_timer_start(timer, await_quiet, QUIET_POLL_MS, 0);
     else
         control_refuse(
-            steal(&api->busy), 409,
+            steal(&api->busy), REFUSAL_BUSY,
             "requests were under way for %d s, and a search needs the cluster for itself",
             QUIET_MS_MAX / 1000);
 }
@@ -329,7 +334,8 @@ static void begin(struct explore_api *api, struct control_request *request)
     struct search search;
     if (!search_read(request->body, &error, &search) ||
         (request->body == NULL && !control_body_has(request, 0))) {
-        control_refuse(request, 400, "%s", error.len > 0 ? buf_text(&error) : request->body_error);
+        control_refuse(request, REFUSAL_BAD_VALUE, "%s",
+                       error.len > 0 ? buf_text(&error) : request->body_error);
         search_deinit(&search);
         return;
     }
@@ -373,7 +379,7 @@ static void report(struct explore_api *api, struct control_request *request)
 {
     struct bytes format = control_query(request, "format");
     if (format.at != NULL && !bytes_is(format, "all")) {
-        control_refuse(request, 400, "format: expected all, or none");
+        control_refuse(request, REFUSAL_BAD_VALUE, "format: expected all, or none");
         return;
     }
     json_t *json = planner_report(api->planner);
@@ -405,15 +411,20 @@ static void serve(void *context, struct control_request *request)
     struct explore_api *api = context;
     enum need need = rows[request->route->variant].need;
     if (api->control->cluster->stopping)
-        control_refuse(request, 503, "%s", cluster_interruption(api->control->cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s",
+                       cluster_interruption(api->control->cluster));
     else if (api->busy != NULL && request->route->variant != EXPLORE_ROUTE_WAIT)
-        control_refuse(request, 409, "an earlier request of the search has not been answered yet");
+        control_refuse(request, REFUSAL_BUSY,
+                       "an earlier request of the search has not been answered yet");
     else if (need >= SEARCH && api->planner == NULL)
-        control_refuse(request, 409, "no search is under way: POST /v1/explore begins one");
+        control_refuse(request, REFUSAL_NOT_BEGUN,
+                       "no search is under way: POST /v1/explore begins one");
     else if (need == RUN && api->run.story == NULL)
-        control_refuse(request, 409, "no run is under way: POST /v1/explore/next begins one");
+        control_refuse(request, REFUSAL_NOT_BEGUN,
+                       "no run is under way: POST /v1/explore/next begins one");
     else if (need == NO_RUN && api->run.story != NULL)
-        control_refuse(request, 409, "run %" PRIu64 " has no result yet", api->run.number);
+        control_refuse(request, REFUSAL_NOT_BEGUN, "run %" PRIu64 " has no result yet",
+                       api->run.number);
     else
         rows[request->route->variant].serve(api, request);
 }

@@ -152,11 +152,12 @@ static bool read_fault(struct control_request *request, struct live_fault *fault
 {
     struct buf error cleanup(buf_deinit) = {0};
     if (!read_body(fault, &error))
-        return control_refuse(request, 400, "%.*s", (int)strcspn(buf_text(&error), "\n"),
-                              buf_text(&error));
+        return control_refuse(request, REFUSAL_BAD_VALUE, "%.*s",
+                              (int)strcspn(buf_text(&error), "\n"), buf_text(&error));
     if (scenario_verb_info(fault->spec.verb)->lasting == VERB_ONCE &&
         fault->spec.down_ns > WAIT_MS_MAX * NS_PER_MS)
-        return control_refuse(request, 400, "down: at most %d s; use process.kill with 'for'",
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "down: at most %d s; use process.kill with 'for'",
                               WAIT_MS_MAX / 1000);
     return true;
 }
@@ -166,17 +167,18 @@ static bool inject_fault(struct fault_api *api, struct control_request *request,
                          struct live_fault *fault)
 {
     if (api->healing != NULL)
-        return control_refuse(request, 409, "`tidemark heal` is under way");
+        return control_refuse(request, REFUSAL_BUSY, "`tidemark heal` is under way");
     if (api->count >= HELD_MAX && !scenario_verb_has(fault->spec.verb, VERB_ENDS_OTHERS))
-        return control_refuse(request, 409, "%d faults hold, which is the limit", HELD_MAX);
+        return control_refuse(request, REFUSAL_LIMIT_REACHED, "%d faults hold, which is the limit",
+                              HELD_MAX);
     snprintf(fault->id, sizeof(fault->id), ID_STEM "%" PRIu64, api->control->fault_count + 1);
     fault->spec.id = fault->id;
     fault->command = request_command_write(request);
     inject_begin_live(api->inject, &fault->spec, &fault->record, &fault->scenario.arena,
                       fault->command);
     return !fault->record.refused ||
-           control_refuse(request, 409, "%s: %s", scenario_verb_info(fault->spec.verb)->name,
-                          fault->record.evidence);
+           control_refuse(request, REFUSAL_NO_EFFECT, "%s: %s",
+                          scenario_verb_info(fault->spec.verb)->name, fault->record.evidence);
 }
 
 static void add(struct fault_api *api, struct live_fault *fault)
@@ -189,8 +191,8 @@ static void add(struct fault_api *api, struct live_fault *fault)
 static void begin(struct fault_api *api, struct control_request *request)
 {
     if (api->control->cluster->region_count > SCENARIO_REGIONS_MAX) {
-        control_refuse(request, 409, "a verb needs a cluster of at most %d Regions",
-                       SCENARIO_REGIONS_MAX);
+        control_refuse(request, REFUSAL_LIMIT_REACHED,
+                       "a verb needs a cluster of at most %d Regions", SCENARIO_REGIONS_MAX);
         return;
     }
     struct live_fault *fault = new_fault(api, request->body);
@@ -273,9 +275,10 @@ static void end(struct fault_api *api, struct control_request *request)
                          json_get_text(json, "verb"), json_get_text(json, "target"));
     }
     if (refusal != NULL) {
-        control_refuse(request, 409, "%s", refusal);
+        control_refuse(request, REFUSAL_WRONG_STATE, "%s", refusal);
     } else if (id != NULL && json_array_size(ended) == 0 && !was_live(api, id)) {
-        control_refuse(request, 404, "no fault has this id: `tidemark fault list` shows them");
+        control_refuse(request, REFUSAL_NOT_FOUND,
+                       "no fault has this id: `tidemark fault list` shows them");
     } else {
         struct ending *ending = xmalloc(sizeof(*ending));
         *ending = (struct ending){.request = request, .faults = steal(&ended)};
@@ -293,7 +296,7 @@ static void finish(struct fault_api *api, struct live_fault *fault)
     api->count--;
     note(api, fault, true);
     if (fault->request != NULL && failed)
-        control_refuse(fault->request, 409, "%s had no effect: %s", verb->name,
+        control_refuse(fault->request, REFUSAL_NO_EFFECT, "%s had no effect: %s", verb->name,
                        fault->record.evidence);
     else if (fault->request != NULL)
         control_reply(fault->request, describe(api, fault));
@@ -308,20 +311,21 @@ static void on_healed(void *context, bool good, const char *error)
     if (good)
         api->after_healing(steal(&api->healing));
     else
-        control_refuse(steal(&api->healing), 503, "not healed after %d s: %s", HEAL_MS_MAX / 1000,
-                       error);
+        control_refuse(steal(&api->healing), REFUSAL_TIMED_OUT, "not healed after %d s: %s",
+                       HEAL_MS_MAX / 1000, error);
 }
 
 static void heal(void *context, struct control_request *request, route_serve *then)
 {
     struct fault_api *api = context;
     if (!control_body_has(request, 0)) {
-        control_refuse(request, 400, "expected no body: healing is for the whole cluster");
+        control_refuse(request, REFUSAL_BAD_VALUE,
+                       "expected no body: healing is for the whole cluster");
     } else if (api->control->of_run) {
-        control_refuse(request, 409,
+        control_refuse(request, REFUSAL_IN_A_RUN,
                        "in a run, the scenario heals: `tidemark fault end ID` ends one fault");
     } else if (api->healing != NULL) {
-        control_refuse(request, 409, "`tidemark heal` is under way");
+        control_refuse(request, REFUSAL_BUSY, "`tidemark heal` is under way");
     } else {
         api->healing = request;
         api->after_healing = then;
@@ -344,7 +348,7 @@ static void follow(struct fault_api *api, struct live_fault *fault)
     } else if (fault->request != NULL && late &&
                scenario_verb_info(fault->spec.verb)->lasting != VERB_ONCE) {
         inject_undo(api->inject, fault->id, NULL);
-        control_refuse(steal(&fault->request), 503,
+        control_refuse(steal(&fault->request), REFUSAL_TIMED_OUT,
                        "the fault did not hold within %d s, so it was ended", WAIT_MS_MAX / 1000);
     }
 }
@@ -382,7 +386,8 @@ static void serve(void *context, struct control_request *request)
     if (strcmp(request->route->method, "GET") == 0)
         control_reply(request, json_pack("{s:o}", "faults", list_faults(api)));
     else if (api->control->cluster->stopping)
-        control_refuse(request, 503, "%s", cluster_interruption(api->control->cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s",
+                       cluster_interruption(api->control->cluster));
     else if (request->route->variant)
         heal(api, request, heal_answer);
     else if (strcmp(request->route->method, "POST") == 0)
@@ -433,11 +438,13 @@ void fault_api_close(struct fault_api *api)
     api->control->cluster->closed_by = NULL;
     inject_free(steal(&api->inject));
     if (api->healing != NULL)
-        control_refuse(api->healing, 503, "%s", cluster_interruption(api->control->cluster));
+        control_refuse(api->healing, REFUSAL_INTERRUPTED, "%s",
+                       cluster_interruption(api->control->cluster));
     for (struct list *link; (link = list_take(&api->faults)) != NULL;) {
         struct live_fault *fault = container_of(link, struct live_fault, link);
         if (fault->request != NULL)
-            control_refuse(fault->request, 503, "%s", cluster_interruption(api->control->cluster));
+            control_refuse(fault->request, REFUSAL_INTERRUPTED, "%s",
+                           cluster_interruption(api->control->cluster));
         free_fault(fault);
     }
     answer_endings(api);

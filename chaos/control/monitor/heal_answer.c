@@ -40,7 +40,7 @@ static void on_caught_up(void *context, const struct positions_result *result)
     struct control_request *request = context;
     const struct cluster *cluster = request->control->cluster;
     if (result == NULL) {
-        control_refuse(request, 503, "%s", cluster_interruption(cluster));
+        control_refuse(request, REFUSAL_INTERRUPTED, "%s", cluster_interruption(cluster));
         return;
     }
     json_t *notes = list_leftovers(cluster);

@@ -84,15 +84,16 @@ static void refuse_key(struct control_request *request, const struct replica_tab
             buf_printf(&parts, " (1 to %zu bytes %s)", key_bytes_max[i],
                        table->key_types[i] == 'B' ? "in base64" : "of text");
     }
-    control_refuse(request, 400, "table %s: expected %s%s", table->name, buf_text(&parts),
-                   table->key[1] == NULL ? " and no sort key" : "");
+    control_refuse(request, REFUSAL_BAD_VALUE, "table %s: expected %s%s", table->name,
+                   buf_text(&parts), table->key[1] == NULL ? " and no sort key" : "");
 }
 
 struct item_lookup *item_lookup_new(struct control_request *request,
                                     const struct replica_table *table)
 {
     if (table->key_types == NULL) {
-        control_refuse(request, 404, "table %s: no Region has reported its keys", table->name);
+        control_refuse(request, REFUSAL_NO_SUCH_TABLE, "table %s: no Region has reported its keys",
+                       table->name);
         return NULL;
     }
     struct item_lookup *lookup = xcalloc(1, sizeof(*lookup));

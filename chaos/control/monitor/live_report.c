@@ -106,10 +106,10 @@ static void free_if_done(struct live_report *report)
     free(report);
 }
 
-static void refuse(struct live_report_job *job, int status, const char *why)
+static void refuse(struct live_report_job *job, enum refusal refusal, const char *why)
 {
     if (job != NULL && job->request != NULL)
-        control_refuse(steal(&job->request), status, "%s", why);
+        control_refuse(steal(&job->request), refusal, "%s", why);
 }
 
 static void end_job(struct live_report *report)
@@ -146,7 +146,7 @@ static void say_unknown(struct live_report *report, const struct evidence_loss *
 /* For a job that was waiting when live_report_give_up was called. */
 static void turn_down(struct live_report *report, struct live_report_job *job)
 {
-    refuse(job, 409, report->config.refusal);
+    refuse(job, REFUSAL_NOT_ENABLED, report->config.refusal);
     for (uint32_t i = 0; i < job->loss_count; i++)
         say_unknown(report, &job->losses[i], report->config.refusal);
 }
@@ -402,7 +402,7 @@ static void on_heard(struct watch_wait *wait, bool heard)
     for (uint32_t i = 0; i < job->tables.count; i++) {
         if (knows_table(report, job->tables.at[i]))
             continue;
-        control_refuse(steal(&job->request), 404,
+        control_refuse(steal(&job->request), REFUSAL_NO_SUCH_TABLE,
                        "table: no table of this name is judged in this cluster: %s",
                        job->tables.at[i]);
         end_job(report);
@@ -458,7 +458,7 @@ static void begin_job(struct live_report *report)
 void live_report_enqueue(struct live_report *report, struct live_report_job *job)
 {
     if (report->waiting_count == LIVE_REPORT_WAITING_MAX) {
-        refuse(job, 503, "too many reports are waiting to be made: ask again later");
+        refuse(job, REFUSAL_OVERLOADED, "too many reports are waiting to be made: ask again later");
         live_report_job_free(job);
         return;
     }
@@ -585,10 +585,10 @@ void live_report_close(struct live_report *report)
         item_reads_free(steal(&report->job->reads));
         item_lookup_cancel(report->job->lookup);
     }
-    refuse(report->job, 503, live_report_end_reason(report->cluster));
+    refuse(report->job, REFUSAL_INTERRUPTED, live_report_end_reason(report->cluster));
     for (struct list *link; (link = list_take(&report->waiting)) != NULL;) {
         struct live_report_job *job = container_of(link, struct live_report_job, link);
-        refuse(job, 503, live_report_end_reason(report->cluster));
+        refuse(job, REFUSAL_INTERRUPTED, live_report_end_reason(report->cluster));
         live_report_job_free(job);
     }
     list_each_of(struct live_report_job, job, &report->paused)

@@ -29,7 +29,7 @@ static void release(struct watch_wait *wait, bool heard)
     if (heard && !held->request->control->cluster->stopping)
         control_serve(held->request);
     else
-        control_refuse(held->request, 503, "%s",
+        control_refuse(held->request, REFUSAL_INTERRUPTED, "%s",
                        live_report_end_reason(held->request->control->cluster));
     free(held);
 }
@@ -92,8 +92,9 @@ static bool read_moment(struct control_request *request, const char *name, uint6
     uint64_t ago_ns = numbers_since(incident_log_moment(request->control->cluster, at_ms), now_ns);
     struct bytes ago = control_query(request, name);
     if (ago.at != NULL && (at_ms != 0 || !value_time(ago, &ago_ns)))
-        return control_refuse(request, 400, "%s: expected a time such as 90s or 10m, and no %s",
-                              name, name_ms.text);
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "%s: expected a time such as 90s or 10m, and no %s", name,
+                              name_ms.text);
     if (ago.at != NULL || control_query(request, name_ms.text).at != NULL)
         *ret_ns = numbers_since(ago_ns, now_ns);
     return true;
@@ -110,13 +111,14 @@ static bool read_until(const struct live_report_config *config, struct control_r
         return true;
     for (uint32_t i = 0; i < job->limit_count; i++)
         if (scenario_metric_is_of_homes(job->limits[i].metric))
-            return control_refuse(request, 400,
+            return control_refuse(request, REFUSAL_CONFLICTING_OPTIONS,
                                   "until: routing and strays can be judged only up to now");
     if (until_ns <= config->record->began_ns)
-        return control_refuse(request, 400, "until: that is before the start or the last reset");
+        return control_refuse(request, REFUSAL_BAD_VALUE,
+                              "until: that is before the start or the last reset");
     job->until_ns = until_ns;
     return until_ns > job->since_ns ||
-           control_refuse(request, 400,
+           control_refuse(request, REFUSAL_BAD_VALUE,
                           "until: expected a later moment than since; both count back from now");
 }
 
@@ -131,10 +133,11 @@ static bool read_tables(struct control_request *request, struct live_report_job 
     struct bytes name;
     for (size_t i = 0; (name = query_at(request, "table", i)).at != NULL; i++) {
         if (i == LIVE_REPORT_TABLES_MAX)
-            return control_refuse(request, 400, "table: expected at most %d tables",
+            return control_refuse(request, REFUSAL_TOO_MANY, "table: expected at most %d tables",
                                   LIVE_REPORT_TABLES_MAX);
         if (!control_set_table(request, name))
-            return control_refuse(request, 400, "table: expected " TABLE_NAME_EXPECTED);
+            return control_refuse(request, REFUSAL_BAD_VALUE,
+                                  "table: expected " TABLE_NAME_EXPECTED);
         uint32_t place = 0;
         while (place < job->tables.count && !bytes_is(name, names[place]))
             place++;
@@ -149,7 +152,7 @@ static bool read_scope(struct control_request *request, struct live_report_job *
 {
     const struct cluster *cluster = request->control->cluster;
     uint64_t from;
-    if (!control_query_regions(request, "from", 404, &from))
+    if (!control_query_regions(request, "from", REFUSAL_NO_SUCH_REGION, &from))
         return false;
     for (uint32_t i = 0; i < cluster->region_count && from != cluster_region_set(cluster); i++)
         job->from |= (from >> cluster->regions[i].id & 1) << i;
@@ -169,7 +172,8 @@ static bool add_limit(struct control_request *request, struct scenario_expect li
     limit.text = bytes_copy_text(&job->arena, bytes_text(limit.text));
     for (uint32_t i = 0; i < (by_table ? job->tables.count : 1); i++) {
         if (job->limit_count == SCENARIO_EXPECTS_MAX)
-            return control_refuse(request, 400, "expected at most %d thresholds, over all tables",
+            return control_refuse(request, REFUSAL_TOO_MANY,
+                                  "expected at most %d thresholds, over all tables",
                                   SCENARIO_EXPECTS_MAX);
         limit.table = by_table ? job->tables.at[i] : NULL;
         job->limits[job->limit_count++] = limit;
@@ -191,10 +195,10 @@ static bool read_limits(struct control_request *request, enum scenario_metric me
     for (size_t i = 0; (value = query_at(request, key.text, i)).at != NULL; i++) {
         if (info->option == NULL || scenario_metric_is_stranded(metric) ||
             (scenario_metric_is_of_homes(metric) && metric != METRIC_STRAYS))
-            return control_refuse(request, 400, "max_%s: only a scenario can set this threshold",
-                                  info->name);
+            return control_refuse(request, REFUSAL_BAD_VALUE,
+                                  "max_%s: only a scenario can set this threshold", info->name);
         if (value.len > LIMIT_BYTES_MAX || !(is_time ? value_time : value_whole)(value, &most))
-            return control_refuse(request, 400, "max_%s: expected %s", info->name,
+            return control_refuse(request, REFUSAL_BAD_VALUE, "max_%s: expected %s", info->name,
                                   is_time ? "a time such as 5s or 500ms" : "a whole number");
         const struct phrase text = text_phrase("%s <=%.*s", info->name, (int)value.len, value.at);
         const struct scenario_expect limit = {(uint8_t)metric, .comparison = SCENARIO_AT_MOST,
@@ -213,15 +217,15 @@ static bool read_routed(struct control_request *request, struct live_report_job 
                                           .text = "routed true"};
     if (job->asks_routed)
         return add_limit(request, limit, job);
-    return routed.at == NULL || control_refuse(request, 400, "routed: expected true");
+    return routed.at == NULL || control_refuse(request, REFUSAL_BAD_VALUE, "routed: expected true");
 }
 
 static bool can_assert(struct control_request *request, const struct live_report_job *job)
 {
     if (job->kind == LIVE_REPORT_HTML)
-        return control_refuse(request, 400, "assert: expected format=json");
+        return control_refuse(request, REFUSAL_CONFLICTING_OPTIONS, "assert: expected format=json");
     return job->limit_count > 0 ||
-           control_refuse(request, 400,
+           control_refuse(request, REFUSAL_CONFLICTING_OPTIONS,
                           "assert: expected a threshold, such as max_missing=0 or routed=true");
 }
 
@@ -233,8 +237,8 @@ static bool read_format(struct control_request *request, struct live_report_job 
     for (size_t i = 0; i < array_len(limits); i++)
         if (control_query(request, limits[i]).at != NULL)
             return control_refuse(
-                request, 400, "%s: this route takes thresholds as max_KEY, such as max_missing=0",
-                limits[i]);
+                request, REFUSAL_BAD_VALUE,
+                "%s: this route takes thresholds as max_KEY, such as max_missing=0", limits[i]);
     if (!read_tables(request, job))
         return false;
     for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++)
@@ -247,7 +251,7 @@ static bool read_format(struct control_request *request, struct live_report_job 
     for (job->kind = LIVE_REPORT_HTML; job->kind < array_len(formats); job->kind++)
         if (format.at == NULL || bytes_is(format, formats[job->kind]))
             return !request->asserts || can_assert(request, job);
-    return control_refuse(request, 400, "format: expected html, json or both");
+    return control_refuse(request, REFUSAL_BAD_VALUE, "format: expected html, json or both");
 }
 
 static bool read_units(const struct live_report_config *config, struct control_request *request,
@@ -256,7 +260,7 @@ static bool read_units(const struct live_report_config *config, struct control_r
     struct bytes units = control_query(request, "units");
     job->units = config->record->scenario->workload.units;
     return units.at == NULL || scenario_units_find(units, &job->units) ||
-           control_refuse(request, 400, "units: expected " SCENARIO_UNITS_EXPECTED);
+           control_refuse(request, REFUSAL_BAD_VALUE, "units: expected " SCENARIO_UNITS_EXPECTED);
 }
 
 static bool read_filter(struct control_request *request, struct live_report_job *job)
@@ -273,7 +277,8 @@ static bool read_item(struct control_request *request, struct live_report_job *j
     if (!read_tables(request, job) ||
         !control_query_whole(request, "limit", 1, ITEM_WRITES_MAX, &job->writes_max))
         return false;
-    return job->tables.count > 0 || control_refuse(request, 400, "table: expected a table's name");
+    return job->tables.count > 0 ||
+           control_refuse(request, REFUSAL_BAD_VALUE, "table: expected a table's name");
 }
 
 static void ask_next_page(struct live_report *report, struct control_request *request)
@@ -283,7 +288,7 @@ static void ask_next_page(struct live_report *report, struct control_request *re
         return;
     struct live_report_job *job = live_listing_resume(live_report_paused(report), cursor);
     if (job == NULL) {
-        control_refuse(request, 410,
+        control_refuse(request, REFUSAL_CURSOR_EXPIRED,
                        "the rest of this listing is gone: its cursor was used or has expired, or "
                        "the cluster was reset; begin again");
         return;
@@ -295,8 +300,9 @@ static void ask_next_page(struct live_report *report, struct control_request *re
 static bool can_judge(const struct live_report_config *config, struct control_request *request)
 {
     if (config->refusal != NULL)
-        return control_refuse(request, 409, "%s", config->refusal);
-    return config->record->began_ns != 0 || control_refuse(request, 409, "the run has not begun");
+        return control_refuse(request, REFUSAL_NOT_ENABLED, "%s", config->refusal);
+    return config->record->began_ns != 0 ||
+           control_refuse(request, REFUSAL_NOT_BEGUN, "the run has not begun");
 }
 
 void live_report_api(void *context, struct control_request *request, enum control_question question)

@@ -144,6 +144,7 @@ int merge_run(const char *folder, const struct merge_options *options)
         without_last_slashes(options->out != NULL ? options->out : directory);
     int exit_code = run_merge(options, directory, out, &error);
     fflush(stdout);
-    terminal_print_lines(buf_view(&error));
+    if (error.len > 0)
+        terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     return exit_code;
 }

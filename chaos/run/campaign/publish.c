@@ -9,13 +9,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
 #include "chaos/verdict/report/overview.h"
 #include "conflict/base/alloc.h"
 
 static bool refuse_file(const char *path)
 {
-    fprintf(stderr, "tidemark: --markdown: '%s' can't be written: %s\n", path, strerror(errno));
+    terminal_refuse(REFUSAL_CANNOT_WRITE, "--markdown: '%s' can't be written: %s", path,
+                    strerror(errno));
     return false;
 }
 
@@ -31,7 +33,8 @@ bool publish_prepare(const struct publish *publish)
 {
     const char *title = publish->title, *path = publish->markdown;
     if (title != NULL && (*title == 0 || strlen(title) > OVERVIEW_TITLE_MAX)) {
-        fprintf(stderr, "tidemark: --title: expected 1 to %d bytes of text\n", OVERVIEW_TITLE_MAX);
+        terminal_refuse(REFUSAL_BAD_VALUE, "--title: expected 1 to %d bytes of text",
+                        OVERVIEW_TITLE_MAX);
         return false;
     }
     if (path == NULL || is_step_summary(path) || truncate(path, 0) == 0)

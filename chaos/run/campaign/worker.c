@@ -56,9 +56,9 @@ bool worker_refuses_seeds(struct share_place place, bool given, const char *opti
 {
     if (given || place.count == 1)
         return false;
-    fprintf(stderr,
-            "tidemark: --shard I/%u needs %s N, the number of seeds of all shards together\n",
-            place.count, option);
+    terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                    "--shard I/%u needs %s N, the number of seeds of all shards together",
+                    place.count, option);
     return true;
 }
 
@@ -354,7 +354,8 @@ int worker_run(const struct worker_job *job)
     struct worker worker = {.job = job, .fd = -1};
     setvbuf(stdout, NULL, _IOLBF, 0);
     bool finished = work(&worker);
-    terminal_print_lines(buf_view(&worker.error));
+    if (worker.error.len > 0)
+        terminal_refuse(REFUSAL_FAILED, "%s", buf_text(&worker.error));
     file_close(&worker.fd);
     share_reader_deinit(&worker.reader);
     buf_deinit(&worker.error);

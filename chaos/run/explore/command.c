@@ -171,21 +171,22 @@ int explore_run(const struct explore_arguments *arguments, const struct explore_
     describe(arguments, &plan, members);
     json_t *search cleanup(json_release) = plan.search;
     if (out != NULL && *out == 0)
-        return terminal_refuse("--out: expected a directory");
+        return terminal_refuse(REFUSAL_BAD_VALUE, "--out: expected a directory");
     if (!check_cluster(arguments, setting, &error) || !take_time(arguments->time, search, &error) ||
         !take_lag(arguments->lag, search, &error) || !take_accepted(arguments, search, &error))
-        return terminal_refuse(buf_text(&error));
+        return terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&error));
     json_t *empty cleanup(json_release) = plan.empty_report = check_search(search, &error);
     if (empty == NULL || !program_can_start(program[0], &error))
-        return terminal_refuse(buf_text(&error));
+        return terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&error));
     char *directory cleanup(text_release) =
         out != NULL ? xstrdup(out) : run_retention_add("explore", &error);
     json_t *outputs cleanup(json_release) = json_object();
     const struct files files = {directory, plan.shard, outputs, *publish, arguments->write_accept};
     if (directory == NULL || !files_clear(&files, &error))
-        return terminal_refuse(buf_text(&error));
+        return terminal_refuse(REFUSAL_CANNOT_WRITE, "%s", buf_text(&error));
     json_t *report cleanup(json_release) = jobs_run(&plan, outputs, &error);
-    terminal_print_lines(buf_view(&error));
+    if (error.len > 0)
+        terminal_refuse(REFUSAL_FAILED, "%s", buf_text(&error));
     if (report == NULL)
         return EXPLORE_ERROR;
     json_object_update(report, members);

@@ -198,14 +198,16 @@ int explore_merge(const char *directory, const char *out, const char *write_acce
     struct buf error cleanup(buf_deinit) = {0};
     json_t *shards cleanup(json_release) = json_object();
     if (folder_visit(directory, FOLDER_SHARES, NULL, NULL))
-        return terminal_refuse("the directory holds shards of a search and of a campaign: merge "
+        return terminal_refuse(REFUSAL_BAD_FILE,
+                               "the directory holds shards of a search and of a campaign: merge "
                                "each kind in a directory of its own");
     if (publish->title != NULL)
-        return terminal_refuse("--title is for a campaign, and these are the shards of a search");
+        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                               "--title is for a campaign, and these are the shards of a search");
     if (!folder_visit(directory, SHARD_PATTERN, read_shard, shards))
-        return terminal_refuse("the shards have been removed meanwhile");
+        return terminal_refuse(REFUSAL_BAD_FILE, "the shards have been removed meanwhile");
     json_t *report cleanup(json_release) =
         files_clear(&files, &error) ? explore_report_merge(shards, &error) : NULL;
     return report != NULL ? files_conclude(&files, report, json)
-                          : terminal_refuse(buf_text(&error));
+                          : terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
 }

@@ -153,7 +153,7 @@ static bool plan_scenario(struct seeds *seeds, struct share_plan *plan, struct a
         !config_expand_scenario(file, true, &seeds->text, &error) ||
         !scenario_read(&scenario, file, buf_view(&seeds->text), &error) ||
         !play_accepts(&scenario, &error)) {
-        terminal_print_lines(buf_view(&error));
+        terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
         return false;
     }
     plan->first = plan->first != UINT64_MAX ? plan->first : scenario.seed;

@@ -304,6 +304,8 @@ class Answers(unittest.TestCase):
             .partition("\n")[0])
         self.check.component("Health", json.loads(self.tidemark("stop", "--json", "--control", started["control"])))
         self.check.component("UpOutput", started)
+        refused = subprocess.run([TIDEMARK, "stop", "now", "--json"], text=True, capture_output=True, check=False)
+        self.check.component("CommandRefusal", json.loads(refused.stderr.splitlines()[-1]))
 
     def run_a_service(self):
         self.cluster = self.enterContext(Cluster([USA, EUROPE], options=[

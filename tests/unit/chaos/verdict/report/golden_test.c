@@ -12,29 +12,11 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "chaos/base/text/file.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
+#include "tests/lib/golden.h"
 #include "tests/lib/report/program.h"
-
-enum { FILE_BYTES_MAX = 1 << 20 };
-
-/* The file is written by hand up to `mark`, and is `made` from there on. */
-static void compare(const char *path, const char *mark, const struct buf *made)
-{
-    struct buf file cleanup(buf_deinit) = {0};
-    (void)file_read(path, FILE_BYTES_MAX, &file);
-    const char *rest = strstr(buf_text(&file), mark);
-    assert_non_null(rest);
-    if (bytes_is(buf_view(made), rest))
-        return;
-    if (getenv("REWRITE") == NULL)
-        fail_msg("%s is out of date: run this test with REWRITE=1", path);
-    file.len = (size_t)(rest - buf_text(&file));
-    buf_append_bytes(&file, buf_view(made));
-    assert_true(file_write(path, buf_view(&file)));
-}
 
 /* ---- Reports ---- */
 
@@ -45,7 +27,7 @@ static void compare_run(const char *name, struct sample_run *run)
     note_layout(run->outcome.notes, (struct note_style){.verdict = verdict.text}, &made);
     buf_append_text(&made, "\n---- in brief ----\n");
     note_layout(run->outcome.notes, (struct note_style){verdict.text, .brief = true}, &made);
-    compare(text_phrase("tests/golden/%s.txt", name).text, "", &made);
+    golden_compare(text_phrase("tests/golden/%s.txt", name).text, "", &made);
     outcomes_free(run);
 }
 
@@ -113,7 +95,7 @@ static void the_manual_lists_every_code(void **state)
             buf_append_u8(&made, '\n');
         }
     }
-    compare("docs/reference/notes.md", "\n## The headline", &made);
+    golden_compare("docs/reference/notes.md", "\n## The headline", &made);
 }
 
 int main(void)

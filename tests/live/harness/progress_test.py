@@ -38,7 +38,7 @@ class Progress(unittest.TestCase):
                               stderr=subprocess.PIPE, text=True) as command:
             first = command.stderr.readline()
             server.finished.set()
-            self.assertIn("pass 2 has read 37 % of the journal", first)
+            self.assertRegex(first, r"\b2\b.* 37 %")
             self.assertIn("the judge has given up", command.stderr.read())
         self.assertEqual(command.returncode, 2)
 

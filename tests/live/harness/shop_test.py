@@ -12,6 +12,7 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
+from lib import notes
 from lib.cluster import BUILD, DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, ClusterTest, main, wait_until
 
 EXAMPLE = os.path.join("chaos", "run", "example")
@@ -94,12 +95,13 @@ class HomeRegionLost(unittest.TestCase):
                 capture_output=True, timeout=5 * DEADLINE, check=False,
                 env={**os.environ, "PATH": f"{os.path.abspath(BUILD)}:/usr/bin:{os.environ['PATH']}"})
             logs = "".join(open(path, errors="replace").read() for path in glob.glob(place + "/exec.log"))
-        told = done.stdout + done.stderr + logs
-        self.assertEqual(done.returncode, 0, told)
-        self.assertRegex(told, r"(?s)\. Lost \d+ writes?\b.*\nshop: pass: ")
+            told = done.stdout + done.stderr + logs
+            self.assertEqual(done.returncode, 0, told)
+            report = notes.of_run(place)
+        self.assertIsInstance(notes.one(report, "lost")["count"], int)
         self.assertRegex(told, r"orders promised: [1-9]\d* in us-east-1, [1-9]\d* in eu-west-1\n")
         self.assertRegex(told, r"\n\d+ promised orders are lost\n")
-        self.assertNotIn("did not become equal", told)  # though the report is a table of one Region alone
+        notes.one(report, "converged")  # though the report is a table of one Region alone
 
 
 if __name__ == "__main__":

@@ -12,6 +12,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.refusals import expect_refusal
 from lib.stacks import SERVICE, TABLES
 
 VISIT = """
@@ -58,10 +59,9 @@ class Python(unittest.TestCase):
     def test_a_drill_and_its_recheck(self):
         text = self.tidemark(4, "drill", "--lose", USA, "--before", "300ms", "--for", "3s", "--after", "300ms",
                              "--user-outage", "1ms", *self.options, "--", *USERS)
-        self.assertRegex(text, r"(?s)\nFailover .*\ndrill: too slow: ")
-        notes.one(self.figures(), "user_errors")
+        self.assertIn(notes.one(self.figures(), "user_errors")["text"], " ".join(text.split()))
         self.assertEqual(notes.limit(self.figures(), "user_outage")["code"], "limit_broken")
-        self.assertEqual((self.folder / "out/report.html").read_text().count("<b>Users of the service</b>"), 2)
+        self.assertEqual((self.folder / "out/report.html").read_text().count("<b>Users"), 2)
         self.tidemark(4, "chaos", "recheck", "out", "--out", "again")
         self.assertEqual(self.figures("again"), self.figures())
 
@@ -74,8 +74,8 @@ class Python(unittest.TestCase):
 
     def test_a_drill_refuses_the_limits_of_homes_by_their_names(self):
         for limit in "--takeover", "--failback":
-            self.assertIn(f"{limit} needs a rule", self.tidemark(
-                2, "drill", "--lose", USA, "--for", "1s", limit, "1s", *self.options, "--", *USERS))
+            expect_refusal("no_home_rules", limit, "drill", "--lose", USA, "--for", "1s", limit, "1s", *self.options,
+                           "--", *USERS, cwd=self.folder)
 
     def test_an_evacuation_has_no_errors_but_two_writers(self):
         self.play(0, [{"at": "0s", "do": "route.off", "region": USA}],
@@ -91,9 +91,8 @@ class Python(unittest.TestCase):
             self.assertEqual(f"--replay {kind}" in text, self.counts_twice, text)
 
     def test_a_service_that_does_not_start_is_an_error_of_the_run(self):
-        self.assertRegex(self.play(2, [], {}, exec=f"PORT=none {self.service}"), r"(?s)\| .*s: harness error: ")
-        self.assertRegex(notes.one(self.figures(), "run_failed")["why"],
-                         r"^the service in \S+ ended by itself with exit code 1")
+        self.assertRegex(self.play(2, [], {}, exec=f"PORT=none {self.service}"), r"\| .*(none|NaN)")
+        self.assertRegex(notes.one(self.figures(), "run_failed")["why"], rf"service .*({USA}|{EUROPE}) .* 1\b")
 
 
 class Workload(unittest.TestCase):

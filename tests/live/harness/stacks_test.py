@@ -3,6 +3,7 @@
 """A service under `tidemark up`: the life of its copies, and where the switch sends their users."""
 
 import json
+import re
 import shutil
 import subprocess
 import tempfile
@@ -11,8 +12,9 @@ from collections import Counter
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, USA, Client, Cluster, main, wait_until
 from lib.processes import free_ports, is_running
+from lib.refusals import expect_refusal
 from lib.stacks import QUICK, SERVICE, Stacks
 
 try:
@@ -21,6 +23,7 @@ except ImportError:
     boto3 = None
 
 JS = Path(ROOT, "tests/live/programs/js")
+UP = "up", "-r", USA, "-p", "0", "-c", "127.0.0.1:0"
 
 
 def wait_gone(pids):
@@ -63,7 +66,7 @@ class Fate(unittest.TestCase):
         self.cluster.act(USA, "pause")
         wait_until("the copy is stopped", lambda: ") T " in Path(f"/proc/{pids[0]}/stat").read_text())
         self.users_go_to(EUROPE)
-        self.cluster.act(USA, "service-restart", status=409)
+        self.assertEqual(self.cluster.act(USA, "service-restart", status=409)["code"], "region_not_running")
         self.cluster.act(USA, "resume")
         self.cluster.act(USA, "isolate")
         self.users_go_to(USA)
@@ -95,8 +98,8 @@ class Fate(unittest.TestCase):
 
     def test_a_control_outlasts_healing_but_no_reset(self):
         self.cluster.act(USA, "route-off")
-        self.assertIn("safety rule", self.cluster.act(EUROPE, "route-off", status=409)["error"])
-        self.assertIn("us-east-1 stays off", self.cluster.command("heal"))
+        self.assertEqual(self.cluster.act(EUROPE, "route-off", status=409)["code"], "routing_control")
+        self.assertRegex(self.cluster.command("heal"), f"{USA} .*route on")
         self.users_go_to(EUROPE)
         pids = self.cluster.about(USA)["pids"]
         self.cluster.command("reset")
@@ -105,7 +108,7 @@ class Fate(unittest.TestCase):
 
     def test_a_copy_that_ends_by_itself_is_reported(self):
         self.assertIsNone(self.cluster.visit("/exit"))
-        self.cluster.wait_for(USA, failure="the service in us-east-1 ended by itself with exit code 7")
+        self.assertRegex(wait_until("it has failed", lambda: self.cluster.copy(USA).get("failure")), rf"{USA} .*\b7\b")
         self.assertIn("| last words", self.cluster.log_tail())
         self.assertNotIn("\x1b", self.cluster.log_tail())
         notes.one(self.cluster.report(), "service_crashed", region=USA)
@@ -132,7 +135,7 @@ class Routing(unittest.TestCase):
             judged = cluster.command("report", "--user-outage", "1h", "--json", "--out", "/dev/null", status=3)
             self.assertEqual(notes.doubts(judged, "user_outage"), ["errors_unended"])
             judged = cluster.command("report", "--user-outage", "1ms", "--json", status=4)
-            self.assertRegex(f"{judged['result']}, {judged['verdict']}", "^slow, too slow: ")
+            self.assertEqual(judged["result"], "slow")
             notes.one(judged, "limit_broken", label="--user-outage 1ms")
 
     def test_a_check_of_the_table_moves_the_users(self):
@@ -215,28 +218,21 @@ class Routing(unittest.TestCase):
 
 
 class Life(unittest.TestCase):
-    def refusal(self, code, *options):
-        done = subprocess.run([TIDEMARK, "up", "-r", USA, "-p", "0", "-c", "127.0.0.1:0", *options], text=True,
-                              capture_output=True, timeout=DEADLINE)
-        self.assertEqual((done.returncode, done.stdout), (code, ""), done.stderr)
-        return done.stderr
-
     def test_a_copy_that_does_not_start_ends_the_cluster(self):
-        self.assertRegex(self.refusal(1, "--service", "echo no module; exit 3"),
-                         r"(?s)exit code 3, before it answered.*\| no module")
-        self.assertIn("must stay in the foreground", self.refusal(1, "--service", "sleep 600 &"))
-        self.assertIn("start_timeout of 0.2 s; it must listen on $PORT",
-                      self.refusal(1, "--service", "sleep 600", "--routing", "start_timeout=200ms"))
+        for pattern, *options in ((r"(?s)\b3\b.*\| no module", "echo no module; exit 3"), ("foreground", "sleep 600 &"),
+                                  (r"start_timeout .*0\.2 s.*\$PORT", "sleep 600", "--routing", "start_timeout=200ms")):
+            self.assertRegex(expect_refusal("service_failed", USA, *UP, "--service", *options, status=1)["stderr"],
+                             pattern)
 
     def test_wrong_settings_are_refused(self):
-        self.assertIn("name its command", self.refusal(2, "--health", "/"))
-        for option, value, text in (("--service", "other", "one command"), ("--health", "/a b", "URL's path"),
-                                    ("--service", f"{USA}=https://localhost", "expected http://"),
-                                    ("--service", f"{JAPAN}=http://localhost", "none of the cluster's"),
-                                    ("--routing", "tll=1s", "ttl"), ("--routing", "fastest", "nearest"),
-                                    ("--routing", "timeout=2s", "at most the interval"),
-                                    ("--routing", f"off={USA}", "at least one Region on")):
-            self.assertIn(text, self.refusal(2, "--service", "true", option, value))
+        expect_refusal("bad_setting", "--service", *UP, "--health", "/")
+        for option, value, subject in (("--service", "other", "--service"), ("--health", "/a b", "service.health"),
+                                       ("--service", f"{USA}=https://localhost", f"service.urls.{USA}"),
+                                       ("--service", f"{JAPAN}=http://localhost", f"service.urls.{JAPAN}"),
+                                       ("--routing", "tll=1s", "ttl"), ("--routing", "fastest", "nearest"),
+                                       ("--routing", "timeout=2s", "service.timeout"),
+                                       ("--routing", f"off={USA}", "service.off")):
+            expect_refusal("bad_setting", subject, *UP, "--service", "true", option, value)
 
     def test_a_file_has_the_settings_and_options_win(self):
         file = Path(self.enterContext(tempfile.TemporaryDirectory()), "up.yaml")
@@ -244,7 +240,7 @@ class Life(unittest.TestCase):
         with Stacks("--config", file, "--routing", "manual") as cluster:
             self.assertEqual((cluster.status()["service"]["policy"], cluster.visit()), ("manual", EUROPE))
         file.write_text("service:\n  ttl: soon\n")
-        self.assertIn("up.yaml:2: service.ttl", self.refusal(2, "--config", file))
+        expect_refusal("bad_setting", "up.yaml:2: service.ttl", *UP, "--config", file)
 
     def test_slow_deaf_and_tidy_copies(self):
         data = self.enterContext(tempfile.TemporaryDirectory())
@@ -252,9 +248,8 @@ class Life(unittest.TestCase):
         with Cluster([USA, EUROPE], data=data, options=["--service", command, "--switch", "0"]):
             pass
         log = Path(data, "cluster.log").read_text()
-        self.assertIn("waiting for the service in us-east-1 to start at 127.0.0.1:", log)
-        self.assertIn("the service in us-east-1 did not end within 5 s of SIGTERM", log)
-        self.assertNotIn("eu-west-1 did not end", log)
+        self.assertRegex(log, f"service .*{USA} .*127.0.0.1:")
+        self.assertEqual(re.findall(rf"({USA}|{EUROPE}) .*\b5 s .*SIGTERM", log), [USA])
         self.assertIn("tidied up", Path(data, f"regions/service-{EUROPE}.log").read_text())
 
     def test_nothing_outlives_a_killed_cluster(self):

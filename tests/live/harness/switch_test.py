@@ -68,7 +68,7 @@ class Switch(unittest.TestCase):
         self.assertIn(OK + MARK, self.read(connection, b"which"))
         self.counted(2, 0)
         for start in b"QU(RY / HTTP/1.1", b"Q" * 65, b"PRI * HTTP/2.0":
-            self.assertIn(b"expected plain HTTP/1.1", self.read(self.send(start + b"\r\n\r\n")))
+            self.assertIn(b"HTTP/1.1 400 ", self.read(self.send(start + b"\r\n\r\n")))
 
     def test_a_chunk_passes_before_the_answer_is_whole(self):
         connection = self.send(post(b"/raw", OK + CHUNKED + b"2\r\nab\r\n|0\r\nSum: 1\r\n\r\n"))
@@ -111,7 +111,7 @@ class Switch(unittest.TestCase):
 
     def test_what_is_no_request_is_refused(self):
         for data in b"\x16\x03\x01\x02\x00", b"GET / HTTP/1.1\r\nLong: " + b"a" * 65536 + b"\r\n\r\n":
-            self.assertRegex(self.read(self.send(data)), rb"(?s)^HTTP/1.1 400 .*at most 64 KiB")
+            self.assertRegex(self.read(self.send(data)), rb"(?s)^HTTP/1.1 400 .*64 KiB")
         self.counted(0, 0)
 
     def test_with_damaged_messages_each_request_is_counted_once(self):

@@ -14,6 +14,7 @@ from pathlib import Path
 from lib import notes
 from lib.cluster import DEADLINE, ROOT, TIDEMARK, Cluster, main
 from lib.drill import json_lines
+from lib.refusals import expect_refusal
 
 USA, EUROPE = "us-east-1", "eu-west-1"
 SETTINGS = {"regions": [USA, EUROPE], "durability": "os",
@@ -102,9 +103,8 @@ class Drills(unittest.TestCase):
         *writes, kept = json_lines(self.out / "exec.log")
         figures, homes = self.told["figures"], self.told["homes"]
         self.assertEqual((figures["strays"], homes["exact"]), (2, True))
-        self.assertEqual(re.findall(r'PutItem {"PK":"(.*)"}  home \S+ written in (\S+)',
-                                    notes.one(self.told, "first_stray")["event"]),
-                         [(writes[0]["key"], writes[0]["region"])])
+        self.assertRegex(notes.one(self.told, "first_stray")["event"],
+                         f'PutItem {{"PK":"{writes[0]["key"]}"}}.* {USA}.* {writes[0]["region"]}')
         page = (self.out / "report.html").read_text().partition('id="homes"')[2]
         self.assertRegex(page, f"(?s)CUST#us-&lt;b&gt;.*{EUROPE}.*CUST#eu-stray.*{USA}")
 
@@ -128,20 +128,21 @@ class Drills(unittest.TestCase):
         told = (wiped, notes.one(self.told, "takeover", region=USA, home=EUROPE),
                 notes.one(self.told, "back", regions=[EUROPE]), notes.one(self.told, "lost_items", table="orders"))
         self.assertRegex(" ".join(printed.split()),
-                         "rules.* from homes.yaml .*" + ".*".join(re.escape(note["text"]) for note in told))
+                         "homes.yaml .*" + ".*".join(re.escape(note["text"]) for note in told))
         for figure in "takeover", "failback":
             self.assertAlmostEqual(notes.one(self.told, "home_times")[figure], figures[figure])
-        self.assertIn("note: --after 10m is shorter than the `settle` of table orders", printed)
+        self.assertRegex(printed, "--after 10m .*`settle`.* orders .*3600")
 
     def test_without_a_lost_disk_writes_are_delayed(self):
         printed = self.play(0, [*DRILL, "--before", "500ms", "--after", "1h"], "--", *PYTHON, "service.py", "again")
-        self.assertNotIn("note: --after", printed)
+        self.assertNotIn("`settle`", printed)
         writes = [write for write in json_lines(self.out / "exec.log")[:-1] if "eu-" in write["key"]]
         places = [write["region"] for write in writes]
         lost_at = self.events("run")[0]["began_wall_ms"] / 1e3 + notes.one(self.told, "fault")["at_ns"] / 1e9
         self.assertLessEqual(lost_at, writes[places.index(USA)]["done"] + 0.002)
         notes.one(self.told, "delayed", count=places.index(USA), home=EUROPE, overwritten=1)
-        self.assertRegex(printed, r"\nFailover .*\. Lost 0 writes\. Overwritten 1\.\n")
+        self.assertIn(notes.one(self.told, "lost", count=0)["text"], printed)
+        notes.one(self.told, "overwritten", count=1)
         notes.one(self.told, "unlimited", count=1, limit="--missing 0")
 
     def test_missing_limits_overwritten_writes_too(self):
@@ -185,7 +186,7 @@ class Drills(unittest.TestCase):
             SERVICE.partition('link("cut")')[0] + 'put("CUST#us-1", "us"); print(json.dumps(sys.argv[1:]))')
         self.play(3, DRILL, "--", *PYTHON, "idle.py", *words)
         notes.one(self.told, "no_home_write", regions=[EUROPE])
-        self.assertNotIn("no replica", notes.one(self.told, "check_unknown", check="homes")["finding"])
+        self.assertNotIn("orders", notes.one(self.told, "check_unknown", check="homes")["finding"])
         self.assertEqual(json_lines(self.out / "exec.log")[-1], words)
         self.assertEqual(self.events("fault"), [])
 
@@ -196,8 +197,7 @@ CLIENTS[USA].create_table(TableName="orders", KeySchema=[dict(AttributeName="PK"
                           BillingMode="PAY_PER_REQUEST")
 put("CUST#eu-1", "us")""")
         self.play(3, DRILL, "--", *PYTHON, "alone.py")
-        self.assertIn(f"table orders has no replica in {EUROPE}",
-                      notes.one(self.told, "check_unknown", check="homes")["finding"])
+        self.assertRegex(notes.one(self.told, "check_unknown", check="homes")["finding"], f" orders .* {EUROPE}")
 
     def test_a_late_stray_makes_the_failback_a_range(self):
         (self.folder / "late.py").write_text(SERVICE.replace(
@@ -237,7 +237,7 @@ put("CUST#eu-1", "us")""")
         with Cluster((USA, EUROPE)) as cluster:
             words = ["drill", "--control", cluster.control, "--lose", EUROPE, "--for", "1s", "--print", "--", "true"]
             cluster.command("home", "orders", USA)
-            self.assertIn("no rule gives an item its home", self.tidemark(3, *words))
+            expect_refusal("no_home_rules", EUROPE, *words, status=3)
             cluster.command("home", "orders", "at={region}", "--settle", "2s", "--mode", "reject")
             cluster.command("link", "delay", USA, EUROPE, "30")
             scenario = json.loads(self.tidemark(0, *words))
@@ -249,28 +249,30 @@ put("CUST#eu-1", "us")""")
 
     def test_refusals(self):
         homes = {"orders": {"rules": [USA]}}
-        for text, keys in (
-                ("add the key `homes`", {"expect": {"strays": 0}}),
-                ("add the key `homes`", {"phases": [{"until": {"homes_written": [USA]}}]}),
-                ("strong tables", {"homes": homes, "cluster": {"mode": "strong"}, "expect": {"takeover": "<1s"}}),
-                ("needs a program", {"homes": {"orders": {"rules": [USA], "mode": "forward"}}}),
-                ("only writes", {"homes": homes, "expect": {"failback": {"read_eventual": "<1s"}}}),
-                ("rules[0]: its Region is not in", {"homes": {"orders": {"rules": ["us-west-2"]}}}),
-                ("needs `route: home`", {"workload": {"misroute": "1%"}}),
-                ("at least 2 keys", {"workload": {"route": "home", "keys": 1}}),
-                ("makes its own rules", {"workload": {"route": "home"}, "homes": homes}),
-                ("true or unknown", {"workload": {"exec": ["true"]}, "expect": {"failed_over": False}}),
-                ("'no_failover' is for", {"workload": {"no_failover": ["orders"]}}),
-                ("at least one table", {"homes": {}})):
-            self.assertIn(text, self.tidemark(1, "chaos", "check", self.scenario(**keys)))
+        for key, keys in (
+                ("expect.strays", {"expect": {"strays": 0}}),
+                ("phases[0].until.homes_written", {"phases": [{"until": {"homes_written": [USA]}}]}),
+                ("expect.takeover", {"homes": homes, "cluster": {"mode": "strong"}, "expect": {"takeover": "<1s"}}),
+                ("homes.orders.mode", {"homes": {"orders": {"rules": [USA], "mode": "forward"}}}),
+                ("expect.failback.read_eventual", {"homes": homes, "expect": {"failback": {"read_eventual": "<1s"}}}),
+                ("homes.orders.rules[0]", {"homes": {"orders": {"rules": ["us-west-2"]}}}),
+                ("workload.misroute", {"workload": {"misroute": "1%"}}),
+                ("workload.route", {"workload": {"route": "home", "keys": 1}}),
+                ("homes", {"workload": {"route": "home"}, "homes": homes}),
+                ("expect.failed_over", {"workload": {"exec": ["true"]}, "expect": {"failed_over": False}}),
+                ("workload.no_failover", {"workload": {"no_failover": ["orders"]}}),
+                ("homes", {"homes": {}})):
+            self.assertIn(f"s.yaml:1: {key}: ", self.tidemark(1, "chaos", "check", self.scenario(**keys)))
         self.tidemark(0, "chaos", "check", self.scenario(homes=homes, expect={"takeover": {USA: "<1s"}}))
-        self.assertIn("homes can't be simulated", self.tidemark(2, "sim", "--scenario", "s.yaml"))
-        for text, words in (("expected tidemark drill", ["true"]), ("not UTF-8", ["--", b"\xff"]),
-                            ("--for: expected a time", ["--for", "5", "--", "true"]),
-                            ("--only-table: expected", ["--only-table=", "--", "true"]),
-                            ("--no-failover: expected", ["--no-failover=", "--", "true"]),
-                            ("--lose: expected one of", ["--lose", "mars", "--", "true"])):
-            self.assertIn(text, self.tidemark(2, *DRILL, *words))
+        expect_refusal("bad_file", "homes", "sim", "--scenario", "s.yaml", cwd=self.folder)
+        for code, subject, *words in (("bad_usage", "PROGRAM", "true"), ("bad_value", "UTF-8", "--", b"\xff"),
+                                      ("bad_value", "--for", "--for", "5", "--", "true"),
+                                      ("bad_value", "--only-table", "--only-table=", "--", "true"),
+                                      ("bad_option", "--no-failover", "--no-failover=", "--", "true"),
+                                      ("no_such_region", EUROPE, "--lose", "mars", "--", "true"),
+                                      ("no_service", "--both-wrote", "--both-wrote", "1s", "--", "true"),
+                                      ("conflicting_options", "--json", "--", "true")):
+            expect_refusal(code, subject, *DRILL, *words, cwd=self.folder)
 
 
 if __name__ == "__main__":

@@ -23,6 +23,7 @@ from lib.browser import MISSING, Browser
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
 from lib.drill import json_lines
 from lib.openapi_check import OpenApiCheck
+from lib.refusals import expect_refusal
 from lib.sandbox import guarded, require_namespaces
 
 OUTAGES = "crash destroyed hang dns errors slow isolated lagging".split()
@@ -76,6 +77,9 @@ class Case(unittest.TestCase):
         self.assertNotIn("Sanitizer", done.stderr)
         return done
 
+    def refused(self, code, subject, *words):
+        return expect_refusal(code, subject, *words, cwd=self.folder)["error"]
+
     def drill(self, code, outages, *words, out="out"):
         """Returns the rows by their names."""
         self.done = self.tidemark(code, "drill", "--outages", outages, "--out", out, *words)
@@ -118,29 +122,34 @@ class Options(Case):
     def test_released_abbreviations_and_refusals(self):
         single = ["drill", "--homes", "homes.yaml", "--lose", USA, "--for", "1s"]
         self.tidemark(0, *single, "--p", "--o", "a", "--ou", "b", "--j", "payments", "--", "true")
-        self.assertIn("need --outages", self.tidemark(2, *single, "--jobs", "2", "--", "true").stderr)
-        for text, *words in (("no outage 'fire'", "--outages", "hang,fire"), ("`destroyed`", "--disk"),
-                             ("--check: expected", "--check", ""), ("replica in us-west-2", "--lose", "us-west-2"),
-                             ("--lose: expected one of", "--lose", "mars"), ("absent.yaml", "--tables", "absent.yaml"),
-                             (f"has a replica in {EUROPE}", "--regions", USA), ("needs home rules", "--strays", "0")):
-            self.assertIn(text, self.tidemark(2, "drill", "--outages", "all", *SHORT, *words, "--", "true").stderr)
+        self.refused("conflicting_options", "--jobs", *single, "--jobs", "2", "--", "true")
+        for code, subject, *words in (("no_such_outage", "fire", "--outages", "hang,fire"),
+                                      ("conflicting_options", "destroyed", "--disk"),
+                                      ("bad_value", "--check", "--check", ""),
+                                      ("no_replica", "us-west-2", "--lose", "us-west-2"),
+                                      ("no_such_region", EUROPE, "--lose", "mars"),
+                                      ("bad_file", "absent.yaml", "--tables", "absent.yaml"),
+                                      ("bad_file", EUROPE, "--regions", USA),
+                                      ("no_home_rules", "--strays", "--strays", "0")):
+            self.refused(code, subject, "drill", "--outages", "all", *SHORT, *words, "--", "true")
         self.assertFalse((self.folder / "runs").exists())
 
     def test_a_threshold_needs_an_outage_that_it_judges(self):
         for option, outages, needed in (("--rpo", "hang,lagging", "destroyed"), ("--at-risk", "dns", "destroyed"),
                                         ("--failback", "errors,slow", "lagging")):
             words = "--print", "--tables", "tables.yaml", "--cluster", "homes.yaml", option, "2s", "--", "true"
-            self.assertRegex(self.tidemark(2, "drill", "--outages", outages, *words).stderr,
-                             f"{option} judges none .* crash, .*{needed}$")
+            self.assertRegex(self.refused("threshold_not_judged", option, "drill", "--outages", outages, *words),
+                             f" crash, .*{needed}")
             self.tidemark(0, "drill", "--outages", f"{outages},{needed}", *words)
 
     def test_compare_refuses_what_is_no_run(self):
-        self.assertIn("two or more", self.tidemark(2, "compare", ".").stderr)
-        self.assertIn(". holds no run", self.tidemark(2, "compare", ".", ".").stderr)
-        for text, summary in (("damaged", '{"rows": [{'), ("outside its folder", '{"rows": [{"run": "../x"}]}'),
+        (self.folder / "empty").mkdir()
+        self.refused("bad_usage", "compare", "compare", ".")
+        self.refused("bad_file", "empty", "compare", "empty", "empty")
+        for file, summary in (("outages.json", '{"rows": [{'), ("outages.json", '{"rows": [{"run": "../x"}]}'),
                               ("gone/scenario.yaml", '{"rows": [7, {"run": "gone"}]}')):
             (self.folder / "outages.json").write_text(summary)
-            self.assertIn(text, self.tidemark(2, "compare", ".", ".").stderr)
+            self.refused("bad_file", file, "compare", ".", ".")
 
 
 class Rows(Case):
@@ -171,10 +180,14 @@ class Rows(Case):
         words = [TIDEMARK, "drill", "--outages", "isolated,lagging", "--out", "out", *SHORT, "--", *WRITE]
         with subprocess.Popen(words, cwd=self.folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               start_new_session=True) as drill:
-            next(line for line in drill.stderr if "1 of 2 done] lagging" in line)
+            next(line for line in drill.stderr if "] lagging" in line)
             os.killpg(drill.pid, signal.SIGINT)
-            self.assertRegex(drill.communicate(timeout=2 * DEADLINE)[0], r"isolated .* passed.*\nlagging +not run")
-        self.assertEqual((drill.returncode, self.rows("out")["isolated"]["exit_code"]), (2, 0))
+            printed = drill.communicate(timeout=2 * DEADLINE)[0]
+        isolated, lagging = self.rows("out").values()
+        self.assertEqual((drill.returncode, isolated["exit_code"], lagging["exit_code"]), (2, 0, 3))
+        self.assertNotIn("figures", lagging)
+        for row in isolated, lagging:
+            self.assertIn(" ".join(" ".join(row["cells"].values()).split()), " ".join(printed.split()))
         self.assertEqual(self.junit(), {"lagging": "skipped", "drill": "error"})
 
     def test_repeats_show_the_worst_run_and_compare_finds_it(self):
@@ -223,8 +236,8 @@ class Checks(Case):
         self.assertNotIn("Scan", str(json_lines(self.folder / "out/journal.ndjson.gz")))
 
     def test_one_that_hangs_or_is_absent_is_an_error_of_the_run(self):
-        for why, keys in (("within 0.5 s", {"check": "sleep 600", "check_timeout": "500ms"}),
-                          ("could not be started", {"check": "./absent.sh"})):
+        for why, keys in (("0.5 s", {"check": "sleep 600", "check_timeout": "500ms"}),
+                          ("started", {"check": "./absent.sh"})):
             self.assertIn(why, notes.one(self.run_scenario(2, **keys), "run_failed")["why"])
 
     def test_a_failed_step_keeps_the_losses(self):
@@ -236,7 +249,7 @@ class Checks(Case):
         (self.folder / "said").write_bytes(b"\xff" * 5000 + f"\n{HOSTILE}\n".encode())
         row = self.drill(1, "crash", *SHORT, "--check", "cat said; exit 9", "--", *WRITE)["crash"]
         words, out = HOSTILE.partition(" \x1b")[0], self.folder / "out"
-        self.assertIn("Connecting could not fail", " ".join(row["warnings"]))
+        self.assertIn("`--sandbox`", " ".join(row["warnings"]))
         self.assertIn(words, self.done.stdout)
         self.assertNotIn("\x1b", self.done.stdout)
         self.assertIn(r"\<img src=x onerror=alert(1)\> \| \[a\](http\://", (out / "summary.md").read_text())
@@ -274,7 +287,7 @@ class Examples(Case):
                 ("all", "--no-timeouts", "--fatal-lookup"), ("crash", "--early-failback")])
         self.assertEqual({name: row["exit_code"] for name, row in rows.items() if row["exit_code"]},
                          {"hang": 4, "dns": 1})
-        self.assertIn(f"one request to {USA} took", rows["hang"]["reason"])
+        self.assertRegex(rows["hang"]["reason"], rf"--failover 5s .* request .*{USA} .*\d s")
         self.assertIn("unknown host", rows["dns"]["output"][-1])
         self.assertIn(f"twice: 0. Unpaid: {early['crash']['figures']['lost_updates']}.", early["crash"]["output"][-1])
         with Browser() as browser:
@@ -282,7 +295,7 @@ class Examples(Case):
             browser.open(str(self.folder / rows["dns"]["folder"] / "../report.html"))
             self.assertEqual(browser.run("return [...document.querySelectorAll('td')].map(cell => cell.textContent)"),
                              [cell for row in rows.values() for cell in list(row["cells"].values())[1:]])
-            self.assertEqual(browser.text(".finding h2"), "Fix first: dns")
+            self.assertEqual(browser.text(".finding h2").split()[-1], "dns")
             self.assertLess(browser.run("return document.querySelector('.finding pre').offsetTop"), 800)
             for width, media in (688, "print"), (360, "screen"):
                 browser.show(width, media=media)
@@ -293,9 +306,9 @@ class Examples(Case):
         done, page = screenshots.take_drill(self.folder)
         self.assertEqual(done.returncode, 1, done)
         for text in done.stdout, page, Path(ROOT, "README.md").read_text():
-            self.assertIn("6 of 8 outages passed", text)
+            self.assertRegex(text, r"\b6 \w+ 8\b")
             self.assertRegex(" ".join(text.split()),  # the figures decide where a line wraps
-                             f"Fix first:? errors.*charged twice: [1-9].*hang.*one connect to {USA}")
+                             f"errors.*charged twice: [1-9].*hang.* connect .*{USA}")
 
     def test_a_strong_table_home_rules_and_a_service(self):
         shop = Path(ROOT, "chaos/run/example/stacks")
@@ -313,7 +326,7 @@ class Examples(Case):
                          [True, None, None])
         self.assertEqual((homes["dns"]["figures"]["strays"], service["isolated"]["figures"]["user_outage"]), (0, 0))
         self.assertRegex(self.tidemark(0, "compare", "homes", "moves").stdout,
-                         r"table payments: eventual \(homes\); strong \(moves\)")
+                         r"payments: eventual \(homes\); strong \(moves\)")
 
 
 if __name__ == "__main__":

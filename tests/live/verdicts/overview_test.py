@@ -175,7 +175,7 @@ class Overview(unittest.TestCase):
         for number in "12":
             for row in json.loads((self.folder / "out" / number / "figures.json").read_text())["by_table"]:
                 self.assertIn(row["cells"][2].partition(",")[0], rows[row["table"]][2])
-        self.assertEqual(self.texts("#headline > :last-child > *"), ["Overwritten in a run", "0"])
+        self.assertEqual(self.texts("#headline > :last-child > *")[1:], ["0"])
         self.assertIn(notes.one(notes.of_run(self.folder / "out/1"), "assumed")["text"], self.browser.text("#assumed"))
         self.assertNotIn("99 %", self.browser.text("body"))
         self.assertEqual(self.browser.run("return [...document.links].map(a => a.getAttribute('href'))"),

@@ -16,6 +16,7 @@ from pathlib import Path
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ClusterTest, Unknown, authorization, item, main
 from lib.drill import Drill, json_lines
+from lib.refusals import expect_refusal
 
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
 import tidemark  # noqa: E402
@@ -102,19 +103,18 @@ class Running(ClusterTest):
             done = subprocess.run([TIDEMARK, *words], capture_output=True, text=True, timeout=DEADLINE, check=False)
             self.assertEqual(done.returncode, code, done)
             return done.stdout + done.stderr
-        report = "report", "--json", "--control", self.cluster.control
         self.helper.request("PUT", "/v1/homes/orders", {"rules": [USA]})
         drill = "drill", "--print", "--lose", USA, "--for", "1s", "--control", self.cluster.control
         self.assertEqual(json.loads(said(0, *drill, "--units", "trace", "--", "true"))["workload"]["units"], "trace")
-        self.assertIn("--units: expected header or trace", said(2, *drill, "--units", "span", "--", "true"))
-        self.assertIn("--units with header or trace", said(2, *report, "--units", "span"))
-        self.assertIn("--user-outage: expected a time", said(2, *drill, "--u", "soon", "--", "true"))
-        self.assertIn("--user-outage: expected a time", said(2, *report, "--u", "soon"))
+        for subject, *option in ("--units", "--units", "span"), ("--user-outage", "--u", "soon"):
+            expect_refusal("bad_value", subject, *drill, *option, "--", "true")
+            expect_refusal("bad_value", subject, "report", "--control", self.cluster.control, *option)
         scenario = Path(self.enterContext(tempfile.TemporaryDirectory()), "s.yaml")
         scenario.write_text("{name: s, workload: {units: trace}, phases: [{for: 1s}]}")
-        self.assertIn("'units' is for `kind: exec`", said(1, "chaos", "check", scenario))
-        with self.assertRaisesRegex(tidemark.TidemarkError, "units: expected header or trace"):
+        self.assertIn("'units'", said(1, "chaos", "check", scenario))
+        with self.assertRaisesRegex(tidemark.TidemarkError, "units: ") as refused:
             self.helper.report(units="span")
+        self.assertEqual(refused.exception.answer["code"], "bad_value")
 
 
 class Run(unittest.TestCase):
@@ -175,7 +175,7 @@ class Clients(ClusterTest):
     def test_the_helper_for_node_passes_units_on(self):
         program = ("require('./chaos/clients/node').attach(process.argv[1])"
                    ".then((cluster) => cluster.report({ units: 'span' })).catch((error) => console.log(error.message))")
-        self.assertIn("units: expected header or trace", subprocess.check_output(
+        self.assertIn("units: ", subprocess.check_output(
             ["node", "-e", program, self.cluster.control], cwd=ROOT, text=True, timeout=DEADLINE))
 
     def test_python_with_the_trace_id_of_a_lambda_function(self):

@@ -13,13 +13,13 @@ build_packages=(gcc cmake ninja-build make pkgconf protobuf-c-compiler "${librar
 postgresql_packages=(libpq-dev libpq5)
 deb_packages=(dpkg-dev file)
 portable_packages=(libsnappy-dev g++) # g++ brings the libstdc++.a of this release of Debian
-check_build_packages=(libcmocka-dev lld binutils python3 util-linux "${postgresql_packages[@]}"
+check_build_packages=(ccache libcmocka-dev lld binutils python3 util-linux "${postgresql_packages[@]}"
     "${portable_packages[@]}")
 check_packages=(python3-yaml python3-boto3 python3-grpcio protobuf-compiler python3-protobuf awscli curl
     ca-certificates git procps iproute2 strace chromium chromium-sandbox systemd parallel python3-jsonschema
     python3-pytest)
 deep_build_packages=(clang libclang-rt-dev)
-deep_packages=(spin tcc clang-format clang-tidy flake8 mypy shellcheck golang-go
+deep_packages=(spin tcc clang-format clang-tidy clang-tools flake8 mypy shellcheck golang-go
     golang-github-aws-aws-sdk-go-v2-dev python3-pytest-xdist python3-pip python3-venv postgresql
     pgbouncer haproxy valgrind default-jdk-headless maven)
 # Debian's Gradle is 4.4. With micromamba, .ci/sdks.sh installs a current one instead.

@@ -10,12 +10,11 @@ import tempfile
 import time
 import unittest
 
-from lib.cluster import BUILD, DEADLINE, EUROPE, PROGRAMS, USA, ClusterTest, main
+from lib.cluster import DEADLINE, EUROPE, PROGRAMS, USA, ClusterTest, main
 
 HERE = os.path.join(PROGRAMS, "go")
 PACKAGES = "/usr/share/gocode"
-SETTINGS = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "CGO_ENABLED": "0",
-            "GOCACHE": os.path.abspath(os.path.join(BUILD, "go-cache"))}
+SETTINGS = {**os.environ, "GOPATH": PACKAGES, "GO111MODULE": "off", "CGO_ENABLED": "0"}
 UNOPTIMIZED = "-gcflags=github.com/...=-N -l -dwarf=false"  # the SDK compiles sooner
 
 

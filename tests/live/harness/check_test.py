@@ -21,7 +21,8 @@ from lib import inheritance
 from lib.cluster import BUILD, DEADLINE, ROOT, main, wait_until
 from lib.processes import is_running
 
-COPIED = "check", ".ci/run", ".ci/progress.sh", "tests/count_results.py", "tests/live/lib/inheritance.py"
+COPIED = ("check", ".ci/run", ".ci/progress.sh", "tests/count_results.py", "tests/timings.py",
+          "tests/live/lib/inheritance.py")
 PRESETS = {"version": 6, "configurePresets": [{"name": "test", "generator": "Ninja", "binaryDir": "build/test"}]}
 PROJECT = """
 cmake_minimum_required(VERSION 3.25)
@@ -115,6 +116,21 @@ class SmallProject(unittest.TestCase):
             }"""})
         self.scripts(one="test -f installed")
         self.ends(self.start("unit"), 0, "2 passed, 0 failed, 0 skipped")
+
+    def test_the_end_lists_measured_times_and_a_recorded_run_gives_the_order(self):
+        self.write({"CMakeLists.txt": PROJECT + "set_tests_properties(one two PROPERTIES RESOURCE_LOCK turn)",
+                    "tests/timings/test.txt": "", "build/check/times-deep.txt": ""})
+        self.scripts(two="sleep 2")
+        end = self.ends(self.start(), 0, "3 passed, 0 failed, 0 skipped").rpartition("] ")[2]
+        seconds = {name: int(time) for time, name in re.findall(r"^ +(\d+) s  (.*)", end, re.M)}
+        self.assertGreaterEqual(min(seconds["unit"], seconds["two (test)"]), 2)
+        self.assertEqual((self.root / "ran").read_text().split(), ["one", "two", "feature"])
+        subprocess.run([self.root / "tests/timings.py", "record"], check=True)
+        shutil.rmtree(self.root / "build")
+        self.ran()
+        self.scripts(two="")
+        self.ends(self.start(), 0, "3 passed, 0 failed, 0 skipped")
+        self.assertEqual((self.root / "ran").read_text().split(), ["two", "one", "feature"])
 
     def test_no_test_runs_after_a_failed_build(self):
         self.write({"build.sh": "echo a mistake; exit 1"})

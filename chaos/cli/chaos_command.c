@@ -54,7 +54,7 @@ static void take_regions(void *into, char *text, struct argp_state *state)
     import->region_count = 0;
     for (char *rest = arguments->regions, *name; (name = strsep(&rest, ",")) != NULL;) {
         if (import->region_count == SCENARIO_REGIONS_MAX)
-            argp_error(state, "--regions: at most %d", SCENARIO_REGIONS_MAX);
+            option_refuse(state, REFUSAL_BAD_VALUE, "--regions: at most %d", SCENARIO_REGIONS_MAX);
         import->regions[import->region_count++] = name;
     }
 }
@@ -64,9 +64,9 @@ static void take_map(void *arguments, char *text, struct argp_state *state)
     struct import_options *import = &((struct arguments *)arguments)->import;
     char *equals = strrchr(text, '=');
     if (equals == NULL || equals == text || equals[1] == 0)
-        argp_error(state, "--map: expected NAME=REGION, came '%s'", text);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--map: expected NAME=REGION, came '%s'", text);
     if (import->name_count == IMPORT_NAMES_MAX)
-        argp_error(state, "--map: at most %d", IMPORT_NAMES_MAX);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--map: at most %d", IMPORT_NAMES_MAX);
     *equals = 0;
     import->names[import->name_count++] = (struct import_name){text, equals + 1};
 }
@@ -76,11 +76,12 @@ static void take_parameter(void *arguments, char *text, struct argp_state *state
     struct import_options *import = &((struct arguments *)arguments)->import;
     char *equals = strchr(text, '=');
     if (equals == NULL || equals == text) {
-        argp_error(state, "--parameters: expected NAME=VALUE, came '%s'", text);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: expected NAME=VALUE, came '%s'",
+                      text);
     } else if (import->parameter_count == IMPORT_PARAMETERS_MAX ||
                strlen(equals + 1) > IMPORT_VALUE_LEN_MAX) {
-        argp_error(state, "--parameters: at most %d, of %d bytes each", IMPORT_PARAMETERS_MAX,
-                   IMPORT_VALUE_LEN_MAX);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: at most %d, of %d bytes each",
+                      IMPORT_PARAMETERS_MAX, IMPORT_VALUE_LEN_MAX);
     } else {
         *equals = 0;
         import->parameters[import->parameter_count++] = (struct import_parameter){text, equals + 1};

@@ -387,7 +387,8 @@ static int run_with_shared_options(const struct command *known, int argc, char *
     const char *name = invocation.words.count > 0 ? invocation.words.at[0] : "";
     if (*name == 0 || strcmp(name, "help") == 0) {
         print_overview(*name != 0 ? stdout : stderr);
-        return *name != 0 ? EXIT_DONE : terminal_refuse(REFUSAL_BAD_USAGE, "expected a command");
+        terminal_keep_refusal(refusal_code(REFUSAL_BAD_USAGE).text, "expected a command");
+        return *name != 0 ? EXIT_DONE : EXIT_USAGE;
     }
     int code = shared_options_check(&invocation);
     if (code != EXIT_DONE)

@@ -68,7 +68,7 @@ static void take_map(void *arguments, char *value, struct argp_state *state)
 {
     struct invocation *invocation = arguments;
     if (json_array_size(invocation->maps) == HOME_ATTRIBUTES_MAX)
-        argp_error(state, "--map: too many files, from '%s' on", value);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--map: too many files, from '%s' on", value);
     option_append(&invocation->maps, value, strlen(value));
 }
 

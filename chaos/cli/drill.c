@@ -42,7 +42,7 @@ static void take_no_failover(void *arguments, char *table, struct argp_state *st
     else if (table_name_allowed(table))
         option_append(&plan->no_failover_tables, table, strlen(table));
     else
-        argp_error(state, "--no-failover: expected " TABLE_NAME_EXPECTED);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--no-failover: expected " TABLE_NAME_EXPECTED);
 }
 
 #define MEMBER(member) OPTION_MEMBER(struct arguments, member)

@@ -70,8 +70,11 @@ static bool add_map(const char *option, json_t *rules, struct buf *error)
         utf8_prefix(attribute, attribute.len).len < attribute.len)
         return text_fail(error, "--map: expected ATTRIBUTE=FILE, such as PK=tenants.csv");
     const char *path = option + attribute.len + 1;
-    return document_read_file(path, HOMES_MAP_BYTES_MAX + 1, &text, error) &&
-           homes_map_read(path, buf_view(&text), attribute, rules, error);
+    if (document_read_file(path, HOMES_MAP_BYTES_MAX + 1, &text, error) &&
+        homes_map_read(path, buf_view(&text), attribute, rules, error))
+        return true;
+    terminal_keep_refusal(refusal_code(REFUSAL_BAD_FILE).text, buf_text(error));
+    return false;
 }
 
 static bool fill_set(const struct invocation *invocation, json_t *set, struct buf *error)

@@ -117,35 +117,34 @@ int shared_options_check(const struct invocation *given)
     if (is_named(given, "version"))
         return EXIT_DONE;
     if ((given->error || given->operations || given->percent) && !is_named(given, "api"))
-        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+        return terminal_refuse(REFUSAL_BAD_OPTION,
                                "--error, --operations and --percent are for `tidemark api` only");
     if ((given->reason || given->index || given->key) && !is_named(given, "api"))
-        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+        return terminal_refuse(REFUSAL_BAD_OPTION,
                                "--reason, --index and --key are for `tidemark api` only");
     if ((given->since || given->out) && !is_named(given, "report"))
-        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
+        return terminal_refuse(REFUSAL_BAD_OPTION,
                                "--since and --out are for `tidemark report` only");
     if (given->missing && !is_named(given, "conflicts"))
-        return terminal_refuse(REFUSAL_CONFLICTING_OPTIONS,
-                               "--missing is for `tidemark conflicts` only");
+        return terminal_refuse(REFUSAL_BAD_OPTION, "--missing is for `tidemark conflicts` only");
     if (is_named(given, "up")) /* it has refusals of its own for the others */
         return EXIT_DONE;
     if (given->sources.tables || given->sources.items || given->sources.parameters)
         return terminal_refuse(
-            REFUSAL_CONFLICTING_OPTIONS,
+            REFUSAL_BAD_OPTION,
             "--tables, --items and --parameters are for `tidemark up` only; for a "
             "running cluster there is `tidemark tables load`");
     if (given->discard_damaged_store && !restart)
         return command_refuse_word(
-            REFUSAL_BAD_VALUE,
+            REFUSAL_BAD_OPTION,
             "--discard-damaged-store with tidemark up or tidemark region restart REGION only",
             name);
     if (given->empty && !restart)
-        return command_refuse_word(REFUSAL_BAD_VALUE,
+        return command_refuse_word(REFUSAL_BAD_OPTION,
                                    "--empty with tidemark region restart REGION only", name);
     if (given->table && !is_named(given, "conflicts|api|report"))
         return command_refuse_word(
-            REFUSAL_BAD_VALUE,
+            REFUSAL_BAD_OPTION,
             "--table with tidemark conflicts, api, report, rpo, wait converged or ttl sweep only",
             name);
     if (given->table && is_named(given, "conflicts") && !table_name_allowed(given->table))

@@ -49,10 +49,10 @@ static void take_faults(void *arguments, char *text, struct argp_state *state)
         return;
     for (char *rest = text, *one; (one = strsep(&rest, ",")) != NULL;) {
         if (!option_number(one, 0, 63, &number))
-            argp_error(state,
-                       "--faults: expected whole numbers from 0 to 63, as in 3,7, or none; came "
-                       "'%s'",
-                       one);
+            option_refuse(state, REFUSAL_BAD_VALUE,
+                          "--faults: expected whole numbers from 0 to 63, as in 3,7, or none; came "
+                          "'%s'",
+                          one);
         into->batch.faults |= UINT64_C(1) << (number & 63);
     }
 }
@@ -61,7 +61,8 @@ static void take_mode(void *arguments, char *text, struct argp_state *state)
 {
     ((struct arguments *)arguments)->mode = text;
     if (!sim_world_find(text))
-        argp_error(state, "--mode: expected mrec, mrsc, consensus or copies, came '%s'", text);
+        option_refuse(state, REFUSAL_BAD_VALUE,
+                      "--mode: expected mrec, mrsc, consensus or copies, came '%s'", text);
 }
 
 static void take_shard(void *arguments, char *text, struct argp_state *state)
@@ -79,7 +80,7 @@ static void take_plant(void *arguments, char *name, struct argp_state *state)
     PLANT_MAP(PLANT)
 #undef PLANT
     if (plant_active == PLANT_NONE)
-        argp_error(state, "no bug named %s is planted in this build", name);
+        option_refuse(state, REFUSAL_BAD_VALUE, "no bug named %s is planted in this build", name);
 }
 #endif
 

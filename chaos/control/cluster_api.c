@@ -305,7 +305,11 @@ void cluster_api_act(struct control_request *request)
     region->discard_damaged = discard;
     request->region_wait = (struct cluster_wait){.wanted = acts[act].reaches, .done = on_reached};
     if (!command_region(request, empty ? region_restart_empty : acts[act].act, &error))
-        control_refuse(request, REFUSAL_WRONG_STATE, "%s", buf_text(&error));
+        control_refuse(request,
+                       region->state == REGION_DEAD && !region_is_forgotten(region) && !empty
+                           ? REFUSAL_REGION_NOT_RUNNING
+                           : REFUSAL_WRONG_STATE,
+                       "%s", buf_text(&error));
     else if (acts[act].reaches == REGION_PAUSED)
         control_reply(request, cluster_api_region(region));
     else

@@ -27,8 +27,9 @@ static void on_answer(void *context, const struct http_answer *answer)
                        "status`, and ask again",
                        name, answer->failure);
     else
-        control_refuse(request, REFUSAL_REGION_REFUSED, "region %s refuses: %s", name,
-                       error != NULL ? error : "it does not say why");
+        control_refuse(
+            request, answer->status == 404 ? REFUSAL_NO_SUCH_TABLE : REFUSAL_REGION_REFUSED,
+            "region %s refuses: %s", name, error != NULL ? error : "it does not say why");
 }
 
 bool region_ask_possible(struct control_request *request)

@@ -131,6 +131,17 @@ void option_write(const struct option_row *row, const void *arguments, json_t *w
     }
 }
 
+void option_refuse(const struct argp_state *state, enum refusal refusal, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    char *message cleanup(text_release) = text_new_list(format, arguments);
+    va_end(arguments);
+    terminal_forget_refusal();
+    terminal_keep_refusal(refusal_code(refusal).text, message);
+    argp_error(state, "%s", message);
+}
+
 static void take(const struct option_row *row, void *member, char *value, struct argp_state *state)
 {
     switch (row->kind) {
@@ -142,9 +153,9 @@ static void take(const struct option_row *row, void *member, char *value, struct
         return;
     case OPTION_NUMBER:
         if (!option_number(value, row->low, row->high, member))
-            argp_error(state, "--%s: expected a whole number from %llu to %llu, came '%s'",
-                       row->name, (unsigned long long)row->low, (unsigned long long)row->high,
-                       value);
+            option_refuse(state, REFUSAL_BAD_VALUE,
+                          "--%s: expected a whole number from %llu to %llu, came '%s'", row->name,
+                          (unsigned long long)row->low, (unsigned long long)row->high, value);
         return;
     case OPTION_LIST: {
         char *list cleanup(text_release) = *(char **)member;
@@ -163,7 +174,7 @@ static void take(const struct option_row *row, void *member, char *value, struct
         return;
     }
     case OPTION_REFUSED:
-        argp_error(state, "%s", row->help);
+        option_refuse(state, REFUSAL_BAD_OPTION, "%s", row->help);
         return;
     }
     unreachable();
@@ -173,9 +184,10 @@ static void take_word(const struct parsing *parsing, const char *value, struct a
 {
     struct option_words *words = parsing->words;
     if (parsing->command->usage == NULL)
-        argp_error(state, "this command takes options only; came '%s'", value);
+        option_refuse(state, REFUSAL_BAD_USAGE, "this command takes options only; came '%s'",
+                      value);
     else if (words->count == OPTION_WORDS_MAX)
-        argp_error(state, "too many words, from '%s' on", value);
+        option_refuse(state, REFUSAL_BAD_USAGE, "too many words, from '%s' on", value);
     else
         words->at[words->count++] = value;
 }
@@ -216,7 +228,7 @@ static error_t parse_digit(int key, char *value, struct argp_state *state)
     if (whole)
         take_word(state->input, word, state);
     else
-        argp_error(state, "there is no option -%c", key);
+        option_refuse(state, REFUSAL_BAD_OPTION, "there is no option -%c", key);
     return 0;
 }
 
@@ -288,6 +300,7 @@ void option_parse(const struct option_command *command, int argc, char **argv, v
     argp_err_exit_status = EXIT_USAGE;
     argv[0] = (char *)(uintptr_t)command->name; /* it is only printed */
     terminal_set_json(json != NULL && has_json_word(json, argc, argv));
+    /* Keep a refusal for the mistakes that argp finds itself. */
     terminal_keep_refusal(refusal_code(REFUSAL_BAD_OPTION).text,
                           refusal_meaning(REFUSAL_BAD_OPTION));
     argp_parse(&argp, argc, argv, ARGP_IN_ORDER, NULL, &parsing);

@@ -12,6 +12,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "chaos/base/text/refusal.h"
 #include "conflict/base/bytes.h"
 
 enum { OPTION_WORDS_MAX = 64, OPTION_ROWS_MAX = 128, OPTION_ABBREVIATIONS_MAX = 5 };
@@ -36,7 +37,7 @@ struct option_row {
     enum option_kind kind;
     int group;     /* the help is sorted by it; 0: that of the row before */
     size_t offset; /* of the member, in the command's arguments */
-    /* Takes the value in place of a member. It refuses by argp_error. */
+    /* Takes the value in place of a member. It refuses by option_refuse. */
     void (*take)(void *arguments, char *value, struct argp_state *state);
     uint64_t low, high, initial; /* of a number */
     /* Abbreviations that a release took, and that later options would make ambiguous. */
@@ -72,6 +73,9 @@ struct option_command {
 /* Fills arguments and words, or ends the process: after help, or with EXIT_USAGE. */
 void option_parse(const struct option_command *command, int argc, char **argv, void *arguments,
                   struct option_words *ret_words);
+/* For a row's `take`: prints the message, and ends the process with EXIT_USAGE. */
+void option_refuse(const struct argp_state *state, enum refusal refusal, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 void option_help(const struct option_command *command, FILE *to);
 /* Appends one line of a help's list of commands. */
 void option_list_command(const char *form, const char *summary, struct buf *to);

@@ -114,9 +114,12 @@ void terminal_set_json(bool json)
 
 void terminal_keep_refusal(const char *code, const char *message)
 {
+    size_t len = strlen(message);
+    char *trimmed cleanup(text_release) =
+        text_new("%.*s", (int)(len - (len > 0 && message[len - 1] == '\n')), message);
     if (first_refusal == NULL)
         first_refusal =
-            json_pack("{s:o, s:o}", "code", text_json_new(code), "error", text_json_new(message));
+            json_pack("{s:o, s:o}", "code", text_json_new(code), "error", text_json_new(trimmed));
 }
 
 void terminal_forget_refusal(void)

@@ -15,13 +15,13 @@
 #define REFUSAL_MAP(X)                                                                             \
     X(BAD_VALUE, 400, "A value, a parameter or the body is not what was expected.")                \
     X(CONFLICTING_OPTIONS, 400, "Two options exclude each other, or one needs another.")           \
-    X(BAD_FILE, 400, "A file cannot be read, or has a mistake.")                                   \
+    X(BAD_FILE, 400, "A file other than the cluster's cannot be read, or has a mistake.")          \
     X(TOO_MANY, 400, "More is asked for than a limit allows.")                                     \
     X(FOREIGN_REQUEST, 403, "The request may come from a foreign web page or host name.")          \
     X(LINK_IS_FIXED, 403, "A link of the cluster cannot be deleted or moved.")                     \
     X(NO_SUCH_ROUTE, 404, "The control API has no such path.")                                     \
-    X(NO_SUCH_REGION, 404, "The cluster has no such Region.")                                      \
-    X(NO_SUCH_TABLE, 404, "There is no such table or index.")                                      \
+    X(NO_SUCH_REGION, 404, "The path or `--lose` names no Region of the cluster.")                 \
+    X(NO_SUCH_TABLE, 404, "There is no such table, index or stream.")                              \
     X(NOT_FOUND, 404, "There is no such run, fault, proxy or toxic.")                              \
     X(WRONG_METHOD, 405, "The path does not take this method.")                                    \
     X(ALREADY_EXISTS, 409, "A proxy or a toxic has this name.")                                    \
@@ -40,14 +40,14 @@
     X(BODY_TOO_LARGE, 413, "The body is larger than the route allows.")                            \
     X(ASSERTION_FAILED, 417, "The result of `assert=true` is incomplete, unknown or wrong.")       \
     X(FAILED, 500, "The work was begun, and has failed.")                                          \
-    X(REGION_REFUSED, 500, "A Region has refused. The status is that Region's.")                   \
+    X(REGION_REFUSED, 500, "A Region has refused, with a status of its own.")                      \
     X(SERVICE_FAILED, 500, "An instance of the service ended, or did not respond in time.")        \
     X(STARTING, 503, "The cluster is not ready yet.")                                              \
     X(INTERRUPTED, 503, "The cluster is stopping, or is being reset.")                             \
     X(NO_RESPONSE, 503, "A Region did not respond. It may have done the work.")                    \
     X(OVERLOADED, 503, "Too many requests are waiting, or the result is too large.")               \
     X(TIMED_OUT, 503, "The cluster did not reach the wanted state in time.")                       \
-    X(BAD_OPTION, 0, "An option is unknown, lacks its value, or cannot take that value.")          \
+    X(BAD_OPTION, 0, "An option is unknown, ambiguous, or lacks its value.")                       \
     X(BAD_USAGE, 0, "A word of the command is missing, unknown or one too many.")                  \
     X(BAD_SETTING, 0, "A setting of the cluster is wrong, in an option, a variable or its file.")  \
     X(CANNOT_WRITE, 0, "A file or a directory for the output cannot be written.")                  \

@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "chaos/base/os/option.h"
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/document.h"
@@ -45,10 +46,11 @@ struct share_place worker_take_place(const char *text, struct argp_state *state)
 {
     struct share_place place = {0};
     if (!share_place_parse(text, &place))
-        argp_error(state,
-                   "--shard: expected I/N, as in 3/50, with N from 1 to %d and I from 0 to N; came "
-                   "'%s'",
-                   SHARE_COUNT_MAX, text);
+        option_refuse(
+            state, REFUSAL_BAD_VALUE,
+            "--shard: expected I/N, as in 3/50, with N from 1 to %d and I from 0 to N; came "
+            "'%s'",
+            SHARE_COUNT_MAX, text);
     return place;
 }
 

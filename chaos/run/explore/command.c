@@ -116,8 +116,10 @@ static bool take_accepted(const struct explore_arguments *arguments, json_t *sea
         return text_fail(
             error,
             "a shard has only some of the findings: give --write-accept to `tidemark merge`");
-    if (path != NULL && !accept_file_read(path, writes, error, &text))
+    if (path != NULL && !accept_file_read(path, writes, error, &text)) {
+        terminal_keep_refusal(refusal_code(REFUSAL_BAD_FILE).text, buf_text(error));
         return false;
+    }
     json_object_set_new(search, "accept", json_string(buf_text(&text)));
     json_object_set_new(search, "count_calls", json_boolean(writes || arguments->shard.count > 0));
     return true;

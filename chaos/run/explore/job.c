@@ -64,8 +64,16 @@ static void tell_log(const struct job *job)
     char text[LOG_TOLD_BYTES];
     off_t end = lseek(job->log, 0, SEEK_END), len = (off_t)sizeof(text);
     ssize_t count = pread(job->log, text, sizeof(text), end > len ? end - len : 0);
-    if (count > 0)
-        fwrite(text, 1, (size_t)count, stderr);
+    if (count <= 0)
+        return;
+    /* Take over a refusal of `up --json`, whose last line is for programs. */
+    const char *before = memrchr(text, '\n', (size_t)count - 1), *last = before ? before + 1 : text;
+    json_t *refusal cleanup(json_release) =
+        json_loadb(last, (size_t)(text + count - last), 0, NULL);
+    const char *code = json_get_text(refusal, "code");
+    if (code != NULL)
+        terminal_keep_refusal(code, json_get_text_or(refusal, "error", ""));
+    fwrite(text, 1, (size_t)(code != NULL ? last - text : count), stderr);
 }
 
 static void fail(struct job *job, const char *what, const char *reason)

@@ -32,6 +32,7 @@ class OfTheCluster(ClusterTest):
                                ("no_such_region", "POST", f"/v1/regions/{JAPAN}/kill"),
                                ("bad_value", "POST", f"/v1/links/{USA}/{EUROPE}/delay", "{}"),
                                ("body_too_large", "POST", "/v1/faults", " " * (2**20 + 1)),
+                               ("no_such_table", "POST", f"/v1/regions/{USA}/range-split", '{"table": "absent"}'),
                                ("not_found", "DELETE", "/v1/faults/none"), ("not_begun", "POST", "/v1/explore/next"),
                                ("no_service", "POST", f"/v1/regions/{USA}/route-off"),
                                ("not_enabled", "POST", f"/v1/regions/{USA}/dax-flush"),
@@ -43,8 +44,7 @@ class OfTheCluster(ClusterTest):
         self.assertEqual(self.ask("GET", "/v1/status", origin="http://other.example"), (403, "foreign_request"))
 
     def test_the_refusal_of_a_region_keeps_its_status(self):
-        self.assertEqual(self.ask("POST", f"/v1/regions/{USA}/range-split", '{"table": "absent"}'),
-                         (404, "region_refused"))
+        self.assertEqual(self.ask("POST", f"/v1/regions/{USA}/scrub"), (409, "region_refused"))
 
     def test_a_command_passes_the_code_on(self):
         expect_refusal("no_such_region", JAPAN, "region", "kill", JAPAN, "--control", self.cluster.control, status=1)
@@ -60,11 +60,14 @@ class OfCommands(unittest.TestCase):
         nowhere = f"127.0.0.1:{free_ports(1)}"
         for code, subject, *words in (("bad_usage", "nothing", "nothing"), ("bad_usage", "link", "link", "cut", USA),
                                       ("bad_option", "--nothing", "status", "--nothing"),
-                                      ("bad_option", "--seeds", "sim", "--seeds", "many"),
+                                      ("bad_value", "--seeds", "sim", "--seeds", "many"),
                                       ("bad_value", "soon", "link", "delay", USA, EUROPE, "soon"),
                                       ("bad_setting", "high", "up", "--port", "high"),
                                       ("bad_file", "absent.md", "access", "check", "absent.md"),
                                       ("bad_file", "absent.yaml", "sim", "--scenario", "absent.yaml"),
+                                      ("bad_file", "absent.txt", "explore", "--accept", "absent.txt", "--", "true"),
+                                      ("bad_file", "absent.yaml", "explore", "--tables", "absent.yaml", "--", "true"),
+                                      ("bad_file", "absent.csv", "home", "orders", "--map", "PK=absent.csv"),
                                       ("conflicting_options", "--disable", "keys", "orders", "--enable", "--disable"),
                                       ("no_cluster", nowhere, "stop", "--control", nowhere)):
             with self.subTest(words):
@@ -78,8 +81,10 @@ class OfCommands(unittest.TestCase):
 
     def test_only_a_refusal_with_the_option_has_the_line(self):
         for status, *words in ((2, "status", "--nothing"), (2, "drill", "--nothing", "--", "true", "--json"),
-                               (2, "up", "--json", "--with-parent", "--port", "high"), (0, "sim", "--json", "--help")):
-            done = subprocess.run([TIDEMARK, *words], text=True, capture_output=True, timeout=DEADLINE, check=False)
+                               (2, "up", "--json", "--with-parent", "--port", "high"), (0, "sim", "--json", "--help"),
+                               (2, "explore", "--tables", "absent.yaml", "--", "true")):
+            done = subprocess.run([TIDEMARK, *words], text=True, capture_output=True, timeout=DEADLINE, check=False,
+                                  cwd=self.enterContext(tempfile.TemporaryDirectory()))
             self.assertEqual((done.returncode, '"code"' in done.stderr), (status, False), done)
 
 

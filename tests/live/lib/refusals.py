@@ -14,7 +14,7 @@ def refusal_of(*words, status=2, **options):
                           capture_output=True, timeout=DEADLINE, check=False, **options)
     assert (done.returncode, done.stdout) == (status, ""), done
     *before, last = done.stderr.splitlines()
-    assert before and last.startswith("{"), done
+    assert before and last.startswith("{") and not any(line.startswith("{") for line in before), done
     return {**json.loads(last), "stderr": "\n".join(before)}
 
 

@@ -268,7 +268,7 @@ put("CUST#eu-1", "us")""")
         for code, subject, *words in (("bad_usage", "PROGRAM", "true"), ("bad_value", "UTF-8", "--", b"\xff"),
                                       ("bad_value", "--for", "--for", "5", "--", "true"),
                                       ("bad_value", "--only-table", "--only-table=", "--", "true"),
-                                      ("bad_option", "--no-failover", "--no-failover=", "--", "true"),
+                                      ("bad_value", "--no-failover", "--no-failover=", "--", "true"),
                                       ("no_such_region", EUROPE, "--lose", "mars", "--", "true"),
                                       ("no_service", "--both-wrote", "--both-wrote", "1s", "--", "true"),
                                       ("conflicting_options", "--json", "--", "true")):

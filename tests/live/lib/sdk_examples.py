@@ -18,7 +18,11 @@ from lib.drill import json_lines, play
 EXAMPLES, INSTALLED = Path(ROOT, "docs/examples/sdks"), Path(ROOT, "build/sdks")
 ENVIRONMENT = {**os.environ, "AWS_ACCESS_KEY_ID": "ADMIN", "AWS_SECRET_ACCESS_KEY": "secret",
                "AWS_EC2_METADATA_DISABLED": "true"}
-JAVA = "java", "-XX:TieredStopAtLevel=1", "-cp"
+# With these options, a short JVM takes half the time.
+QUICK_JVM = ("-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:CompileThresholdScaling=5 -XX:+UnlockDiagnosticVMOptions "
+             "-XX:-BytecodeVerificationRemote")
+JAVA = "java", *QUICK_JVM.split(), "-cp"
+JAVAC = "javac", *(f"-J{option}" for option in QUICK_JVM.split()), "-Xlint:all", "-Werror"
 MISSING = None if (INSTALLED / "java").is_dir() else "the current SDKs are not installed (./check sdks)"
 needs_sdks = unittest.skipIf(MISSING, MISSING)
 
@@ -26,8 +30,7 @@ needs_sdks = unittest.skipIf(MISSING, MISSING)
 def compile_java(source, jars, folder):
     """Returns the command that runs the class."""
     classes = f"{jars}/*:{folder}"
-    subprocess.run(["javac", "-Xlint:all", "-Werror", "-cp", classes, "-d", folder, source], check=True,
-                   timeout=10 * DEADLINE)
+    subprocess.run([*JAVAC, "-cp", classes, "-d", folder, source], check=True, timeout=10 * DEADLINE)
     return [*JAVA, classes, source.stem]
 
 

@@ -14,13 +14,10 @@ from pathlib import Path
 
 from lib.cluster import DEADLINE, PROGRAMS, TIDEMARK, main
 from lib.inheritance import ENVIRONMENT
-from lib.sdk_examples import INSTALLED
+from lib.sdk_examples import INSTALLED, QUICK_JVM
 
 FULL = "TIDEMARK_EXPLORE_ROUNDS" in os.environ
-# Each run starts JVMs or Go's linker, and these variables make that cheaper.
-CHEAP = {"JAVA_TOOL_OPTIONS": os.environ.get("JAVA_TOOL_OPTIONS", "") + " -XX:TieredStopAtLevel=1 -XX:+UseSerialGC"
-         " -XX:CompileThresholdScaling=5 -XX:+UnlockDiagnosticVMOptions -XX:-BytecodeVerificationRemote",
-         "GOGC": "400"}
+CHEAP = {"JAVA_TOOL_OPTIONS": f"{os.environ.get('JAVA_TOOL_OPTIONS', '')} {QUICK_JVM}"}
 
 
 class Project:

@@ -19,6 +19,7 @@ from xml.etree import ElementTree
 from harness.manual_test import blocks
 from lib.cluster import BUILD, DEADLINE, PROGRAMS, ROOT, TIDEMARK, Cluster, main, wait_until
 from lib.processes import children_of, is_running
+from lib.sdk_examples import QUICK_JVM
 
 EXAMPLES = Path(ROOT, "chaos/clients/examples")
 VERSION = subprocess.check_output([TIDEMARK, "--version"], text=True).split()[-1]
@@ -45,7 +46,7 @@ def add_options(variable, options):
 def setUpModule():
     unittest.addModuleCleanup(SCRATCH.cleanup)
     os.environ["TIDEMARK_PROGRAMS"] = BUILD
-    add_options("JAVA_TOOL_OPTIONS", "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC")  # short JVMs take half the time
+    add_options("JAVA_TOOL_OPTIONS", QUICK_JVM)
     build, install = (block.text for block in blocks(Path(ROOT, "docs/reference/java.md")) if block.language == "sh")
     (WORK / "chaos").mkdir()
     (WORK / "chaos/package").symlink_to(Path(ROOT, "chaos/package"))

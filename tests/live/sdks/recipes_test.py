@@ -16,10 +16,10 @@ from harness.manual_test import Block, blocks, run_blocks
 from lib.cluster import DEADLINE, EUROPE, ROOT, main
 from lib.drill import PASS, json_lines
 from lib.sandbox import Workplace, guarded, ordinary_user
-from lib.sdk_examples import INSTALLED, needs_sdks
+from lib.sdk_examples import INSTALLED, JAVAC, QUICK_JVM, needs_sdks
 
 DOCS = Path(ROOT, "docs")
-QUICK_JVM = {"JAVA_TOOL_OPTIONS": "-XX:TieredStopAtLevel=1 -XX:+UseSerialGC"}
+JVM = {"JAVA_TOOL_OPTIONS": QUICK_JVM}
 
 
 def example(page, word):
@@ -38,7 +38,7 @@ class Project(Workplace):
         libraries = "".join(f"  {name}/{jar.name}\n" for jar in sorted(self.add(INSTALLED / name).glob("*.jar")))
         (self.folder / "manifest").write_text(f"Main-Class: {main_class}\nClass-Path:{libraries}")
         sources = *DOCS.glob(f"examples/{name}/*.java"), *more_sources
-        for command in (["javac", "-proc:none", "-Xlint:all", "-Werror", "-cp", f"{name}/*", "-d", "classes", *sources],
+        for command in ([*JAVAC, "-proc:none", "-cp", f"{name}/*", "-d", "classes", *sources],
                         ["jar", "cfm", f"{main_class.split('.')[-1].lower()}.jar", "manifest", "-C", "classes", "."]):
             subprocess.run(command, cwd=self.folder, check=True, timeout=10 * DEADLINE)
 
@@ -48,7 +48,7 @@ class Project(Workplace):
         service, end = words.index("--service") + 1, words.index("--")
         words[service] = shlex.join(guarded("sh", "-c", words[service]))
         code, output = self.run(*words[:end], "--after", "1s", "--out", "out", *options, *words[end:], timeout=500,
-                                env=QUICK_JVM)
+                                env=JVM)
         assert code == PASS, output
         return json.loads((self.folder / "out/figures.json").read_text())
 
@@ -69,7 +69,7 @@ class Spring(unittest.TestCase):
                         "--select-class", "shop.ShopTest")
         done = subprocess.run(  # the cluster removes its data after the JVM's end, so keep that out of the folder
             ["unshare", "--user", "--map-root-user", "--net", "sh", "-c", f"ip link set lo up && {shlex.join(junit)}"],
-            cwd=folder, env={**os.environ, **QUICK_JVM, "TIDEMARK_PROGRAMS": folder, "TMPDIR": "/tmp"},
+            cwd=folder, env={**os.environ, **JVM, "TIDEMARK_PROGRAMS": folder, "TMPDIR": "/tmp"},
             capture_output=True, text=True, timeout=10 * DEADLINE, check=False, **ordinary_user())
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertIn(" 2 tests successful", done.stdout)

@@ -8,19 +8,19 @@ set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . .ci/packages.sh
+. .ci/cache.sh
 tools=$PWD/build/sdks
 go_oldest=go1.26 go_pinned=go1.27.3 # staticcheck sets the oldest
 staticcheck=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 gradle=9.3.1
 copy_dependencies=org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
 
-# Runs `FUNCTION FOLDER PINS` to fill build/sdks/NAME anew, unless that is newer than the file PINS.
+# Makes build/sdks/NAME a link to the folder that `FUNCTION FOLDER PINS` fills.
 provide() { # provide NAME FUNCTION PINS
-    local folder=$tools/$1
-    [[ ! $folder/installed -nt $3 ]] || return 0
-    rm -rf "$folder"
-    "$2" "$folder" "$3"
-    touch "$folder/installed"
+    local folder
+    folder=$({ cat "$3" .ci/sdks.sh && /usr/bin/python3 --version; } | cached "$@")
+    rm -rf "${tools:?}/$1"
+    ln -s "$folder" "$tools/$1"
 }
 
 jars() { mvn --batch-mode --quiet --file "$2" "$copy_dependencies" -DoutputDirectory="$1" "${@:3}"; }
@@ -28,9 +28,7 @@ jars() { mvn --batch-mode --quiet --file "$2" "$copy_dependencies" -DoutputDirec
 older_jars() { jars "$@" -Dsdk.version=2.40.2; } # from before AWS changed the default retries
 
 venv() {
-    /usr/bin/python3 -m venv "$1"
-    "$1/bin/pip" install --quiet --no-deps --requirement "$2"
-    "$1/bin/pip" check
+    /usr/bin/python3 -m venv "$1" && "$1/bin/pip" install --quiet --no-deps --requirement "$2" && "$1/bin/pip" check
 }
 
 conda_gradle() {

@@ -20,7 +20,7 @@ jobs:
       matrix:
         # The formatters and the recorded instruction counts are those of Debian 12.
         debian: [12]
-        stage: [check, release, sim, tidy, model, sdks, live, tsan, asan]
+        stage: [check, release, alone, asan, tsan, sim, tidy, model, sdks, live]
         include:
           - {debian: 13, stage: check}
     container:

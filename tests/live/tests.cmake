@@ -4,7 +4,7 @@
 #
 #   features   ./check, on the preset test        asan   ./check deep, with AddressSanitizer
 #   release    ./check deep, on the release       tsan   ./check deep, with ThreadSanitizer
-#   alone      ./check deep, on the release, when all other tests have ended
+#   alone      ./check deep, on the release, one at a time
 #   sdks       ./check deep, on the release, with the tools of .ci/sdks.sh: all tests of the folder sdks/
 #
 # A test is SUBJECT/NAME_test.py, and ctest calls it live/SUBJECT/NAME.

@@ -103,5 +103,21 @@ class ClangTidy(Case):
             self.assertEqual(self.lint(*change), (False, 1), change)
 
 
+class Tools(Case):
+    def fill(self, pins, status=0):
+        """Returns the folder of the tool, if it has one."""
+        self.clone = self.folder
+        done = self.call("bash", "-c", f""". {ROOT}/.ci/cache.sh
+                         fill() {{ mkdir "$1"; echo {pins} >>fills; return $2; }}
+                         echo {pins} | cached tool fill {status}""")
+        self.assertEqual(done.returncode, status, done.stdout)
+        return done.stdout
+
+    def test_only_a_finished_install_of_the_same_pins_is_used_again(self):
+        failed, first, again, other = self.fill("a", status=3), self.fill("a"), self.fill("a"), self.fill("b")
+        self.assertEqual((failed, again, (self.folder / "fills").read_text().split()), ("", first, ["a", "a", "b"]))
+        self.assertNotEqual(first, other)
+
+
 if __name__ == "__main__":
     main()

@@ -21,7 +21,7 @@ from lib import inheritance
 from lib.cluster import BUILD, DEADLINE, ROOT, main, wait_until
 from lib.processes import is_running
 
-COPIED = ("check", ".ci/run", ".ci/progress.sh", "tests/count_results.py", "tests/timings.py",
+COPIED = ("check", ".ci/run", ".ci/progress.sh", ".ci/cache.sh", "tests/count_results.py", "tests/timings.py",
           "tests/live/lib/inheritance.py")
 PRESETS = {"version": 6, "configurePresets": [{"name": "test", "generator": "Ninja", "binaryDir": "build/test"}]}
 PROJECT = """
@@ -122,7 +122,7 @@ class SmallProject(unittest.TestCase):
                     "tests/timings/test.txt": "", "build/check/times-deep.txt": ""})
         self.scripts(two="sleep 2")
         end = self.ends(self.start(), 0, "3 passed, 0 failed, 0 skipped").rpartition("] ")[2]
-        seconds = {name: int(time) for time, name in re.findall(r"^ +(\d+) s  (.*)", end, re.M)}
+        seconds = {name: int(time) for time, name in re.findall(r"^ +(\d+) s  ([^,\n]*)", end, re.M)}
         self.assertGreaterEqual(min(seconds["unit"], seconds["two (test)"]), 2)
         self.assertEqual((self.root / "ran").read_text().split(), ["one", "two", "feature"])
         subprocess.run([self.root / "tests/timings.py", "record"], check=True)

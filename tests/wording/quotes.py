@@ -23,8 +23,9 @@ from typing import NamedTuple
 
 from literals import LIKE_C, Piece, pieces
 
-PRODUCT = "chaos", "conflict", "net", "region", "replicator", "witness", "check", "up", ".ci"
-EXPECTATIONS = "tests", "docs", "README.md", "chaos/clients"
+SCHEMAS = "*.schema.json"  # the code makes them, and tests compare them
+PRODUCT = "chaos", "conflict", "net", "region", "replicator", "witness", "check", "up", ".ci", f":!{SCHEMAS}"
+EXPECTATIONS = "tests", "docs", "README.md", SCHEMAS
 TEXT = (*LIKE_C, ".py", ".sh", ".yaml", ".html", ".txt", ".md", ".json", ".xml", ".svg", "check", "up")
 NOT_READ = re.compile(r"^tests/(fixtures|fuzz/corpus|wording)/|/README\.md$|package-lock\.json$")
 TEST = re.compile(r"[_.]test\.\w+$|Test\.java$")
@@ -121,7 +122,10 @@ def is_manual_prose(piece: Piece) -> bool:
 
 
 def has_words(quote: Quote) -> bool:
-    return " " in quote.text() and len(re.findall(r"[^\W\d]{2,}", quote.text())) > 1
+    """Counts only words that begin within the quote, or `ms of` would quote `items of`."""
+    words = re.finditer(r"[^\W\d]{2,}", quote.message.text)
+    inside = [word for word in words if quote.offset <= word.start() < quote.offset + quote.length]
+    return " " in quote.text() and len(inside) > 1
 
 
 def is_expectation(quote: Quote, others: list[Quote]) -> bool:
@@ -141,7 +145,7 @@ def broken_quotes(commit: str) -> list[Quote]:
     lost, gained = changed_pieces(commit)
     if not lost:
         return []
-    quoters = pieces_of(path for path in files(*EXPECTATIONS) if TEST.search(path) or not path.startswith("chaos/"))
+    quoters = pieces_of([*files(*EXPECTATIONS), *filter(TEST.search, files(*PRODUCT))])
     broken = [quote for quote in find_quotes(quoters, lost) if not any(map(quote.survives_in, gained))]
     unchanged = set(pieces_of(path for path in files(*PRODUCT) if not TEST.search(path))) - set(gained)
     others = collections.defaultdict(list)

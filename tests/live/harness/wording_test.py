@@ -27,6 +27,8 @@ def test_other_message(): assert out == "the orchard is shut"
     "tests/live/lib/helper.py": "WANTED = 'plums are still green'\n",
     "tests/live/x/user_test.py": "from lib.helper import WANTED\n",
     "tests/unit/fruit_test.c": 'static void is_shut(void **state)\n{\n    expect("orchard " "is shut");\n}\n',
+    "chaos/fruit.schema.json": '{"description": "the orchard is shut"}',
+    "tests/unit/schema_test.c": 'const char *path = "chaos/fruit.schema.json";\n',
     "tests/golden/report.txt": "2 plums are still\n    green\n",
     "tests/unit/golden_test.c": 'const char *path = "tests/golden/%s.txt";\n',
     "README.md": "A basket holds no ripe apples.\n\n<!-- expect: only 3 pears -->\n```sh\nfruit\n```\n"}
@@ -54,7 +56,7 @@ class SmallRepository(unittest.TestCase):
                                 ("holds", "has", {"test_across_a_hole"}),
                                 ("only", "just", {"test_pattern", "manual_test.py"}),
                                 ("pears", "figs", {"test_pattern", "test_word", "manual_test.py"}),
-                                ("shut", "shut today", {"test_other_message", "is_shut"}),
+                                ("shut", "shut today", {"test_other_message", "is_shut", "schema_test.c"}),
                                 ("still green", "unripe", {"user_test.py", "golden_test.c"}),
                                 ("about apples", "on fruit", set()), ('ripe "\n                "', "ripe ", set())):
             with self.subTest(old):

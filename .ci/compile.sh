@@ -28,5 +28,5 @@ rm -f "$output.sum"
 "$@" || exit
 {
     for word; do printf '%s\n' "${word%%"$root"*} ${word#*"$root"}"; done
-    sed '1s/^[^:]*://; s/\\$//' "$depends" | xargs cat
+    sed '1s/^[^:]*://; s/\\$//' "$depends" | xargs cat || cat "$output" # never a sum that misses a header
 } | sha256sum >"$output.sum"

@@ -52,13 +52,13 @@ def find_includes(tool: Path, commands: Path) -> dict[str, list[list[str]]]:
     return includes
 
 
-def find_passes(tool: Path, commands: Path) -> dict[str, Path]:
+def find_passes(tool: Path, commands: Path, includes: dict[str, list[list[str]]]) -> dict[str, Path]:
     """Maps each file to the name of its pass. Without the tree's own path, other clones get the same names."""
     by_file: dict[str, list[str]] = {}
     for entry in json.loads(commands.read_text()):
         by_file.setdefault(entry["file"], []).append(entry["command"])
     passes = {}
-    for file, lists in find_includes(tool, commands).items():
+    for file, lists in includes.items():
         if len(lists) == len(by_file.get(file, ())):
             facts = [digest(__file__), digest(str(tool)), tool.stat().st_mtime_ns, rules_of(Path(file).parent),
                      by_file[file], sorted([(path, digest(path)) for path in paths] for paths in lists)]
@@ -79,7 +79,8 @@ def main(build: str, *names: str) -> int:
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(CORES) as pool:
         commands = Path(folder, "compile_commands.json")
         commands.write_text(json.dumps(read_commands(Path(build))))
-        passes = find_passes(tool, commands)
+        includes = find_includes(tool, commands)
+        passes = find_passes(tool, commands, includes)
         files = [os.path.abspath(name) for name in names]
         new = [file for file in files if file not in passes or not passes[file].exists()]
         groups = [new[at:at + FILES_AT_ONCE] for at in range(0, len(new), FILES_AT_ONCE)]
@@ -87,7 +88,7 @@ def main(build: str, *names: str) -> int:
         failed = {file for group, passed in zip(groups, results) if not passed for file in group}
         digest.cache_clear()
         rules_of.cache_clear()
-        now = find_passes(tool, commands) if new else passes  # a file may have been edited meanwhile
+        now = find_passes(tool, commands, includes)  # a file may have been edited meanwhile
     for file in set(files) - failed:
         if file in passes and passes[file] == now.get(file):
             passes[file].touch()

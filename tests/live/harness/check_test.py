@@ -132,6 +132,12 @@ class SmallProject(unittest.TestCase):
         self.ends(self.start(), 0, "3 passed, 0 failed, 0 skipped")
         self.assertEqual((self.root / "ran").read_text().split(), ["two", "one", "feature"])
 
+    def test_a_stage_that_is_killed_or_has_no_function_fails(self):
+        script = (self.root / "check").read_text()
+        for broken in "stage_other() {", "stage_unit() { kill -KILL $BASHPID;":
+            self.write({"check": script.replace("stage_unit() {", broken)})
+            self.ends(self.start(), 1, "1 passed, 1 failed, 0 skipped")
+
     def test_no_test_runs_after_a_failed_build(self):
         self.write({"build.sh": "echo a mistake; exit 1"})
         self.assertIn("a mistake", self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped"))

@@ -2,7 +2,7 @@
 // Translates between HTTP and API Gateway's payloads: 1.0 as a REST API does, and 2.0 as an HTTP API does.
 'use strict';
 
-const { randomUUID } = require('node:crypto');
+const { createHash, randomBytes, randomUUID } = require('node:crypto');
 const { validateHeaderName, validateHeaderValue } = require('node:http');
 const querystring = require('node:querystring');
 
@@ -10,12 +10,21 @@ const querystring = require('node:querystring');
  * @typedef {'1.0' | '2.0'} Payload
  * @typedef {{method: string, path: string, query: string, headers: string[][], body: Buffer}} Request
  * @typedef {{status: number, headers: Record<string, string[]>, body: Buffer}} Response
+ * @typedef {{root: string, isSampled: boolean}} Trace
  */
 
 const ACCOUNT = '000000000000';
 const PATH = String.raw`/|(?=/)(?:/[^/{}\s]+|/{[\w-]+})*(?:/{[\w-]+\+})?`;
-const ROUTE = RegExp(String.raw`^(\$default|(ANY|GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (${PATH}))=([^=]+\.\w+)$`);
+const HANDLER = String.raw`[^=]+\.[^=./\s]+`;
+const ROUTE = RegExp(String.raw`^(\$default|(ANY|GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS) (${PATH}))=(${HANDLER})$`);
 const TEXT_TYPE = /^(text\/|application\/([\w.-]+\+)?(json|xml|javascript))/i;
+const TRACE_ROOT = /(?:^|;) *Root=(1-[0-9a-fA-F]{8}-[0-9a-fA-F]{24}) *(?:;|$)/;
+const TRACE_SAMPLED = /(?:^|;) *Sampled=1 *(?:;|$)/;
+const SOURCE_IP = '127.0.0.1';
+const ANONYMOUS = {
+  accessKey: null, accountId: null, caller: null, cognitoAuthenticationProvider: null, cognitoAuthenticationType: null,
+  cognitoIdentityId: null, cognitoIdentityPoolId: null, principalOrgId: null, user: null, userArn: null,
+};
 const RESULT_MEMBERS = ['statusCode', 'headers', 'multiValueHeaders', 'body', 'isBase64Encoded'];
 const FRAMING_HEADERS = ['connection', 'content-length', 'transfer-encoding'];
 const ERRORS = {
@@ -75,6 +84,26 @@ const joined = (/** @type {string[]} */ values) => values.join(',');
 const textOf = (/** @type {unknown} */ value) => (typeof value === 'string' ? value : JSON.stringify(value));
 
 /**
+ * Adds API Gateway's headers to a request. The request keeps its user's trace, or begins a new one.
+ * @param {Request} request
+ * @returns {[Request, Trace]}
+ */
+function forward(request) {
+  const sent = grouped(request.headers.map(([name, value]) => [name.toLowerCase(), value]), all) ?? {};
+  let header = sent['x-amzn-trace-id']?.at(-1) ?? '', root = TRACE_ROOT.exec(header)?.[1];
+  if (!root) {
+    root = `1-${Math.floor(Date.now() / 1000).toString(16).padStart(8, '0')}-${randomBytes(12).toString('hex')}`;
+    header = `Root=${root}`;
+  }
+  const added = [
+    ['X-Amzn-Trace-Id', header], ['X-Forwarded-For', [...sent['x-forwarded-for'] ?? [], SOURCE_IP].join(', ')],
+    ['X-Forwarded-Port', '443'], ['X-Forwarded-Proto', 'https'],
+  ];
+  const kept = request.headers.filter(([name]) => !added.some(([ours]) => ours.toLowerCase() === name.toLowerCase()));
+  return [{ ...request, headers: [...kept, ...added] }, { root, isSampled: TRACE_SAMPLED.test(header) }];
+}
+
+/**
  * @param {Payload} payload
  * @param {Route} route
  * @param {Request} request
@@ -90,10 +119,12 @@ function eventOf(payload, route, request) {
     (payload === '1.0' || TEXT_TYPE.test(headers['content-type'] ?? ''));
   const body = isText ? text : request.body.toString('base64');
   const shared = { version: payload, isBase64Encoded: Boolean(body && !isText) };
+  const { host = '' } = headers;
   const context = {
-    accountId: ACCOUNT, apiId: 'tidemark', domainName: headers.host ?? '', stage: '$default', requestId: randomUUID(),
+    accountId: ACCOUNT, apiId: 'tidemark', domainName: host, domainPrefix: host.split('.')[0], stage: '$default',
+    requestId: randomUUID(),
   };
-  const caller = { sourceIp: '127.0.0.1', userAgent: headers['user-agent'] ?? '' };
+  const caller = { sourceIp: SOURCE_IP, userAgent: headers['user-agent'] ?? '' };
   const line = { path, protocol: 'HTTP/1.1' };
   const timeEpoch = Date.now();
   const time = new Date(timeEpoch).toUTCString().replace(/.*, (.+) (.+) (.+) (.+) GMT/, '$1/$2/$3:$4 +0000');
@@ -105,8 +136,9 @@ function eventOf(payload, route, request) {
       queryStringParameters: grouped(query, last) ?? null, multiValueQueryStringParameters: grouped(query, all) ?? null,
       pathParameters: grouped(parameters, last) ?? null,
       requestContext: {
-        ...context, ...line, httpMethod: method, resourcePath: resource, identity: caller,
-        requestTime: time, requestTimeEpoch: timeEpoch,
+        ...context, ...line, httpMethod: method, resourcePath: resource, identity: { ...ANONYMOUS, ...caller },
+        resourceId: createHash('sha256').update(resource).digest('hex').slice(0, 6),
+        extendedRequestId: randomBytes(11).toString('base64'), requestTime: time, requestTimeEpoch: timeEpoch,
       },
     };
   }
@@ -162,4 +194,4 @@ function errorResponse(payload, error) {
   return responseOf(payload, { statusCode, body: JSON.stringify({ message }) });
 }
 
-module.exports = { ACCOUNT, Route, errorResponse, eventOf, responseOf };
+module.exports = { ACCOUNT, Route, errorResponse, eventOf, forward, responseOf };

@@ -10,24 +10,40 @@ const { clearTimeout, setTimeout } = require('node:timers');
 
 const FUNCTION_NAME = 'tidemark-handler';
 
+/** Returns the variables that describe a new process of the function. Its contexts repeat them. */
+function functionVariables() {
+  const day = new Date().toISOString().slice(0, 10).replaceAll('-', '/');
+  return {
+    AWS_LAMBDA_FUNCTION_NAME: FUNCTION_NAME,
+    AWS_LAMBDA_FUNCTION_VERSION: '$LATEST',
+    AWS_LAMBDA_FUNCTION_MEMORY_SIZE: '128',
+    AWS_LAMBDA_LOG_GROUP_NAME: `/aws/lambda/${FUNCTION_NAME}`,
+    AWS_LAMBDA_LOG_STREAM_NAME: `${day}/[$LATEST]${randomUUID().replaceAll('-', '')}`,
+  };
+}
+
 /**
  * @param {string} arn any ARN of the function's Region and account
  * @param {number} timeoutMs
+ * @param {Record<string, string>} variables
  * @param {api.LambdaCallback} done
  * @returns {api.LambdaContext}
  */
-function contextOf(arn, timeoutMs, done) {
+function contextOf(arn, timeoutMs, variables, done) {
   const [, partition, , region, account] = arn.split(':');
   const deadline = performance.now() + timeoutMs;
-  const day = new Date().toISOString().slice(0, 10).replaceAll('-', '/');
   return {
-    functionName: FUNCTION_NAME,
-    functionVersion: '$LATEST',
+    functionName: variables.AWS_LAMBDA_FUNCTION_NAME,
+    functionVersion: variables.AWS_LAMBDA_FUNCTION_VERSION,
     invokedFunctionArn: `arn:${partition}:lambda:${region}:${account}:function:${FUNCTION_NAME}`,
-    memoryLimitInMB: '128',
+    memoryLimitInMB: variables.AWS_LAMBDA_FUNCTION_MEMORY_SIZE,
     awsRequestId: randomUUID(),
-    logGroupName: `/aws/lambda/${FUNCTION_NAME}`,
-    logStreamName: `${day}/[$LATEST]${randomUUID().replaceAll('-', '')}`,
+    logGroupName: variables.AWS_LAMBDA_LOG_GROUP_NAME,
+    logStreamName: variables.AWS_LAMBDA_LOG_STREAM_NAME,
+    identity: undefined,
+    clientContext: undefined,
+    tenantId: undefined,
+    xRayTraceId: variables._X_AMZN_TRACE_ID,
     callbackWaitsForEmptyEventLoop: true,
     getRemainingTimeInMillis: () => Math.max(0, Math.floor(deadline - performance.now())),
     done,
@@ -51,11 +67,12 @@ function invoke(handler, records, timeoutMs) {
     /** @type {api.LambdaCallback} */
     const callback = (error, result) => (error === undefined || error === null ? resolve(result) : reject(error));
     const event = JSON.parse(JSON.stringify({ Records: records }));
+    const context = contextOf(records[0].eventSourceARN, timeoutMs, functionVariables(), callback);
     /** @type {any} */
-    const result = handler(event, contextOf(records[0].eventSourceARN, timeoutMs, callback), callback);
+    const result = handler(event, context, callback);
     if (typeof result?.then === 'function') result.then(resolve, reject);
     else if (handler.length < 3) resolve(result);
   }).finally(() => clearTimeout(timer));
 }
 
-module.exports = { FUNCTION_NAME, contextOf, invoke };
+module.exports = { FUNCTION_NAME, contextOf, functionVariables, invoke };

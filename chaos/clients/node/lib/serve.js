@@ -5,8 +5,8 @@
 
 const http = require('node:http');
 const { parseArgs } = require('node:util');
-const { LambdaFunction, PAYLOAD_MAX } = require('./function.js');
-const { Route, errorResponse, eventOf, responseOf } = require('./gateway.js');
+const { EVENT_MAX, EventTooLarge, LambdaFunction } = require('./function.js');
+const { Route, errorResponse, eventOf, forward, responseOf } = require('./gateway.js');
 
 /** @import { Payload, Request } from './gateway.js' */
 /** @typedef {{payload: Payload, routes: Route[], timeout: number, concurrency: number, port: number}} Options */
@@ -66,7 +66,7 @@ function parseOptions() {
 }
 
 /**
- * Reads all of the request, but stops keeping its body once that is too large.
+ * Reads all of the request, but stops keeping its body once that is too large for an event.
  * @param {http.IncomingMessage} incoming
  * @returns {Promise<Request>}
  */
@@ -74,7 +74,7 @@ async function readRequest(incoming) {
   const { method = '', url = '', rawHeaders } = incoming, parts = [];
   let size = 0;
   for await (const part of incoming) {
-    if (size <= PAYLOAD_MAX) parts.push(part);
+    if (size <= EVENT_MAX) parts.push(part);
     size += part.length;
   }
   const [path] = url.split('?', 1);
@@ -89,14 +89,14 @@ async function serve({ payload, routes, port, ...limits }) {
     await lambda.load().catch((error) => quit(1, `Cannot load ${handler}: ${error.message}`));
   }
   const respond = (/** @type {Request} */ request) => {
-    if (request.body.length > PAYLOAD_MAX) return errorResponse(payload, 'too large');
     const route = routes.find((each) => each.match(request));
     if (!route) return errorResponse(payload, 'no route');
-    return functions[route.handler].invoke(eventOf(payload, route, request))
+    const [forwarded, trace] = forward(request);
+    return functions[route.handler].invoke(eventOf(payload, route, forwarded), trace)
       .then((result) => responseOf(payload, result))
       .catch((error) => {
         console.error(`tidemark-lambda: ${route.handler}: ${error.message}`);
-        return errorResponse(payload, 'failed');
+        return errorResponse(payload, error instanceof EventTooLarge ? 'too large' : 'failed');
       });
   };
   const server = http.createServer((incoming, outgoing) => {

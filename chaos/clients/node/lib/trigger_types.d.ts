@@ -89,6 +89,11 @@ export interface LambdaContext {
   awsRequestId: string;
   logGroupName: string;
   logStreamName: string;
+  identity?: undefined;
+  clientContext?: undefined;
+  tenantId?: undefined;
+  /** Only under `tidemark-lambda`: the value of `_X_AMZN_TRACE_ID`. */
+  xRayTraceId?: string;
   callbackWaitsForEmptyEventLoop: boolean;
   getRemainingTimeInMillis(): number;
   done: LambdaCallback;

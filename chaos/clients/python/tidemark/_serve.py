@@ -13,8 +13,8 @@ import sys
 from http.server import BaseHTTPRequestHandler
 from typing import Iterator
 
-from ._function import PAYLOAD_MAX, Function
-from ._gateway import METHODS, Request, Response, Route, error_response, event_of, response_of
+from ._function import EVENT_MAX, EventTooLarge, Function
+from ._gateway import METHODS, Request, Response, Route, error_response, event_of, forward, response_of
 
 TIMEOUT_MAX = 30
 CONCURRENCY_MAX = 1000
@@ -35,17 +35,16 @@ class _Server(socketserver.ThreadingTCPServer):
         super().__init__(("127.0.0.1", options.port), _Connection)
 
     def respond(self, request: Request) -> Response:
-        if len(request.body) > PAYLOAD_MAX:
-            return error_response(self.payload, "too large")
         route = next((route for route in self.routes if route.match(request) is not None), None)
         if not route:
             return error_response(self.payload, "no route")
+        request, trace = forward(request)
         try:
-            result = self.functions[route.handler].invoke(event_of(self.payload, route, request))
+            result = self.functions[route.handler].invoke(event_of(self.payload, route, request), trace)
             return response_of(self.payload, result)
         except Exception as error:
             sys.stderr.write(f"tidemark-lambda: {route.handler}: {error}\n")
-            return error_response(self.payload, "failed")
+            return error_response(self.payload, "too large" if isinstance(error, EventTooLarge) else "failed")
 
 
 class _Connection(BaseHTTPRequestHandler):
@@ -68,14 +67,14 @@ class _Connection(BaseHTTPRequestHandler):
             pass
 
     def _read_body(self) -> bytes:
-        """Reads all of the body, but stops keeping it once it is too large."""
+        """Reads all of the body, but stops keeping it once it is too large for an event."""
         body = bytearray()
         for left in self._chunk_sizes():
             while left:
                 if left < 0 or not (part := self.rfile.read(min(left, READ_SIZE))):
                     raise ValueError("The body does not have its stated length.")
                 left -= len(part)
-                if len(body) <= PAYLOAD_MAX:
+                if len(body) <= EVENT_MAX:
                     body += part
         return bytes(body)
 

@@ -1,29 +1,38 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Drills of Lambda handlers behind `tidemark-lambda`. The handlers know nothing of Tidemark: they need the current
-SDKs, which take their endpoint from the environment."""
+"""Lambda handlers with Powertools behind `tidemark-lambda`, in Python and in TypeScript. The handlers know nothing of
+Tidemark: they need the current SDKs, which take their endpoint from the environment."""
 
+import json
 import shlex
 import shutil
+import socket
 import subprocess
 import tempfile
-import unittest
 from pathlib import Path
 
-from clients.lambda_test import HANDLERS, NODE_COMMAND, PYTHON_PATH
+from clients.lambda_test import HANDLERS, HEADERS, NODE_COMMAND, PYTHON_PATH, TARGET, Served
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, main
-from lib.drill import PASS, UNKNOWN
+from lib.drill import PASS, UNKNOWN, json_lines
 from lib.sdk_examples import ENVIRONMENT, INSTALLED, needs_sdks
 from lib.stacks import TABLES
 
+# Each order has a trace of its own, and each second trace is sampled. The users record it before they send it.
 USERS = """
-import http.client, itertools, os, time, urllib.request
+import http.client, itertools, json, os, secrets, time, urllib.request
 for order in itertools.count():
+    trace = f"{int(time.time()):08x}{secrets.token_hex(12)}"
+    with open("traces.ndjson", "a") as traces:
+        print(json.dumps([str(order), trace]), file=traces)
+    request = urllib.request.Request(
+        f"{os.environ['TIDEMARK_SERVICE_URL']}/orders", json.dumps({"id": str(order)}).encode(),
+        {"Content-Type": "application/json",
+         "X-Amzn-Trace-Id": f"Root=1-{trace[:8]}-{trace[8:]}" + ("" if order % 2 else ";Sampled=1")})
     while True:
         time.sleep(0.05)
         try:
-            urllib.request.urlopen(f"{os.environ['TIDEMARK_SERVICE_URL']}/orders/{order}", b"").read()
+            urllib.request.urlopen(request).read()
             break
         except (OSError, http.client.HTTPException):
             pass
@@ -32,35 +41,62 @@ PYTHON = f"{INSTALLED}/boto3/bin/python"
 
 
 @needs_sdks
-class Python(unittest.TestCase):
+class Python(Served):
     command = "env", f"PYTHONPATH={PYTHON_PATH}", PYTHON, "-m", "tidemark._serve"
 
-    def drill(self, code, tries):
-        """Returns the report, and the log of the instance that survives."""
+    def drill(self, code, tries, *options, links=None):
+        """Returns the drill's folder. `self.daemon` gets what the tracer sends to X-Ray."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        shutil.copytree(HANDLERS, folder / "src")
-        (folder / "node_modules").symlink_to(f"{PROGRAMS}/js/node_modules")
-        service = shlex.join([*self.command, "--timeout", "2", "POST /orders/{id}=src/orders.create"])
+        shutil.copytree(self.handlers, folder / "src")
+        (folder / "cluster.yaml").write_text(json.dumps({"regions": [USA, EUROPE], "links": links or {}}))
+        self.daemon = self.enterContext(socket.socket(type=socket.SOCK_DGRAM))
+        self.daemon.bind(("127.0.0.1", 0))
+        self.daemon.settimeout(DEADLINE)
+        variables = {"TRIES": str(tries), "AWS_XRAY_DAEMON_ADDRESS": f"127.0.0.1:{self.daemon.getsockname()[1]}"}
+        service = shlex.join([*self.command, "--timeout", "2", "POST /orders=src/orders.create"])
         done = subprocess.run(
-            [TIDEMARK, "drill", "--lose", USA, "--before", "1s", "--for", "7s", "--after", "1s", "--out", "out",
-             "--regions", f"{USA},{EUROPE}", "--tables", TABLES, "--routing", "interval=200ms,threshold=2,ttl=200ms",
-             "--service", service, "--", PYTHON, "-c", USERS],
-            cwd=folder, env={**ENVIRONMENT, "TRIES": str(tries)}, text=True, capture_output=True, timeout=5 * DEADLINE)
+            [TIDEMARK, "drill", "--lose", USA, "--before", "300ms", "--for", "7s", "--after", "1s", "--out", "out",
+             "--cluster", "cluster.yaml", "--tables", TABLES, "--routing", "interval=200ms,threshold=2,ttl=200ms",
+             *options, "--service", service, "--", PYTHON, "-c", USERS],
+            cwd=folder, env={**ENVIRONMENT, **variables}, text=True, capture_output=True, timeout=5 * DEADLINE)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return notes.of_run(folder / "out"), (folder / f"out/service-{EUROPE}.log").read_text()
+        return folder
 
-    def test_a_handler_that_fails_over_in_time_passes(self):
-        report, _ = self.drill(PASS, tries=1)
-        self.assertEqual(notes.limit(report, "failed_over")["code"], "limit_kept")
+    def test_the_parser_takes_both_payloads(self):
+        for payload in "2.0", "1.0":
+            self.serve("--payload", payload, "POST /orders/{id}=parsed.handler", "GET /=parsed.handler")
+            self.assertEqual([self.send("POST", TARGET, b"{}", HEADERS)[:2], self.send()[:2]],
+                             [(200, b"127 {}"), (200, b"127 ")], self.log.read_text())
 
-    def test_a_handler_whose_retries_outlast_its_timeout_does_not(self):
-        report, log = self.drill(UNKNOWN, tries=25)
-        notes.one(report, "table_stayed", region=USA)
-        self.assertIn("Task timed out after 2.00 seconds", log)
+    def test_a_handler_that_fails_over_passes_and_its_lost_writes_have_the_users_traces(self):
+        # The outage begins soon after the first good response, so even that write is still on the link.
+        folder = self.drill(PASS, 1, "--disk", links={f"{USA}->{EUROPE}": {"delay": "1s"}})
+        self.assertEqual(notes.limit(notes.of_run(folder / "out"), "failed_over")["code"], "limit_kept")
+        traces = dict(json_lines(folder / "traces.ndjson"))
+        lost = [(write["key"]["id"]["S"], write.get("trace")) for write in json_lines(folder / "out/lost.ndjson")]
+        self.assertEqual(lost, [(order, traces[order]) for order, _ in lost])
+        self.assertTrue(lost)
+        segment = json.loads(self.daemon.recv(1 << 16).partition(b"\n")[2])
+        self.assertIn(segment["trace_id"][2:].replace("-", ""), list(traces.values())[::2])
+
+    def test_a_handler_whose_retries_outlast_its_timeout_does_not_pass(self):
+        folder = self.drill(UNKNOWN, 25)
+        notes.one(notes.of_run(folder / "out"), "table_stayed", region=USA)
+        self.assertIn("Task timed out after 2.00 seconds", (folder / f"out/service-{EUROPE}.log").read_text())
 
 
-class Node(Python):
+class TypeScript(Python):
     command = NODE_COMMAND,
+
+    @classmethod
+    def setUpClass(cls):
+        """Bundles the handlers with esbuild, as CDK and SAM do."""
+        cls.handlers = cls.enterClassContext(tempfile.TemporaryDirectory())
+        modules = f"{PROGRAMS}/js/node_modules"
+        subprocess.run([f"{modules}/.bin/esbuild", f"{HANDLERS}/orders.ts", f"{HANDLERS}/parsed.ts", "--bundle",
+                        "--platform=node", "--log-level=warning", f"--outdir={cls.handlers}",
+                        '--tsconfig-raw={"compilerOptions": {"experimentalDecorators": true}}'],
+                       env={**ENVIRONMENT, "NODE_PATH": modules}, check=True, timeout=5 * DEADLINE)
 
 
 if __name__ == "__main__":

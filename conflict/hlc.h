@@ -17,8 +17,8 @@ enum hlc_mode { HLC_HYBRID, HLC_WALL };
 
 enum { HLC_COUNTER_BITS = 16 };
 /* How far a reservation reaches past the wall clock. After a crash the clock may be ahead by that
- * much. It is less than a restart takes, so that the Region's next writes do not beat later writes
- * of others. A clock that is already further ahead reserves one millisecond at a time, so that
+ * much. A restarted Region waits that out, so that its next writes do not beat later writes of
+ * others. A clock that is already further ahead reserves one millisecond at a time, so that
  * repeated crashes do not push it further. */
 enum { HLC_RESERVATION_MS = 100 };
 

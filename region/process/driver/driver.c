@@ -128,6 +128,21 @@ static void release_held(struct driver *driver)
     free(steal(&driver->held));
 }
 
+/* Waits until the wall clock has passed the reservation of the last process (conflict/hlc.h).
+ * After a quick restart, our next writes would otherwise beat later writes of other Regions. A
+ * greater lead comes from a clock that was set back, and no wait would help. */
+static void outwait_reservation(struct driver *driver)
+{
+    struct loop *loop = driver->config.loop;
+    loop_update_time(loop);
+    uint64_t wall_ms = clock_wall_ms(driver->config.clock, loop->wall_ms);
+    uint64_t floor_ms = region_version_floor_ms(driver->core);
+    if (floor_ms <= wall_ms || floor_ms - wall_ms > HLC_RESERVATION_MS)
+        return;
+    uv_sleep((unsigned)(floor_ms - wall_ms));
+    loop_update_time(loop);
+}
+
 /* ---- Steps ---- */
 
 static void perform(struct driver *driver, const struct region_effect *effect)
@@ -168,6 +183,7 @@ static void perform(struct driver *driver, const struct region_effect *effect)
         events->s3_task(context, effect->task);
         return;
     case REGION_READY:
+        outwait_reservation(driver);
         release_held(driver);
         events->ready(context);
         return;

@@ -3,6 +3,7 @@
 """`tidemark reset`: nothing is left of the time before, and clients keep working."""
 
 import concurrent.futures
+import contextlib
 import itertools
 import json
 import os
@@ -11,6 +12,7 @@ import signal
 import socket
 import tempfile
 import threading
+import time
 import unittest
 import unittest.mock
 
@@ -372,6 +374,27 @@ class Reset(unittest.TestCase):
         finally:
             os.rename(baseline + "-away", baseline)
         self.assertIsNotNone(self.door(USA).get("orders", pk="stays"))
+
+
+class QuickRestart(unittest.TestCase):
+    def test_a_later_write_of_another_region_still_wins(self):
+        cluster = self.enterContext(Cluster(regions=(USA, EUROPE)))
+        cluster.make_global("orders")
+        cluster.cut_both(USA, EUROPE)
+        for key in "abc":
+            with contextlib.closing(cluster.client(USA)) as usa:
+                usa.put("orders", pk="before")
+            ask(cluster, "POST", f"/v1/regions/{USA}/kill")
+            ask(cluster, "POST", f"/v1/regions/{USA}/restart")
+            for region in USA, EUROPE:
+                with contextlib.closing(cluster.client(region)) as client:
+                    client.put("orders", pk=key, writer=region)
+                time.sleep(0.003)  # versions count milliseconds
+        cluster.heal_both(USA, EUROPE)
+        cluster.wait_converged("orders")
+        with contextlib.closing(cluster.client(USA)) as usa:
+            for key in "abc":
+                self.assertEqual(usa.get("orders", pk=key), item(pk=key, writer=EUROPE))
 
 
 if __name__ == "__main__":

@@ -330,12 +330,15 @@ static bool get_iterator(struct region *region, struct op *op, uint64_t token)
         break;
     }
     uint64_t number = ask->number % STREAM_SEQUENCE_SPAN;
+    /* As on AWS, the number just before a shard's start stands for that start. */
+    bool before_start = number + 1 == place.view.shard->first;
+    number += before_start;
     if (ask->number / STREAM_SEQUENCE_SPAN != place.partition || number < place.view.shard->first ||
         number > place.view.last + 1)
         return op_fail(op, API_VALIDATION, "Invalid SequenceNumber");
     if (number < horizon_of(&place))
         return op_fail(op, API_TRIMMED_DATA, "%s", RECORDS_TRIMMED);
-    iterator->next = number + (ask->type == ITERATOR_AFTER_SEQUENCE_NUMBER);
+    iterator->next = number + (ask->type == ITERATOR_AFTER_SEQUENCE_NUMBER && !before_start);
     return false;
 }
 

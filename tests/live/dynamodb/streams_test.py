@@ -313,6 +313,31 @@ class Streams(StreamsTest):
                 "Type": "CHILD_SHARDS", "ShardId": parent})["StreamDescription"]["Shards"]
             self.assertEqual([children[s["ShardId"]] for s in found], [parent])
 
+    def test_the_number_before_a_shards_start_stands_for_that_start(self):
+        client = self.client()
+        client.create(self.table, StreamSpecification=BOTH)
+        consumer = self.consumer()
+        parents = len(consumer.shards())
+        for key in range(40):
+            client.put(self.table, pk=f"k{key}")
+            if key == 20:
+                self.split()
+                wait_until("there are children", lambda: len(consumer.shards()) > parents)
+
+        def read(shard, kind, number):
+            iterator = self.ask("GetShardIterator", StreamArn=consumer.arn, ShardId=shard["ShardId"],
+                                ShardIteratorType=f"{kind}_SEQUENCE_NUMBER", SequenceNumber=f"{number:021}")
+            return self.ask("GetRecords", **iterator)["Records"]
+
+        records = 0
+        for shard in consumer.shards():
+            start = int(shard["SequenceNumberRange"]["StartingSequenceNumber"])
+            whole = read(shard, "AT", start)
+            self.assertEqual([read(shard, kind, start - 1) for kind in ("AT", "AFTER")], [whole, whole])
+            self.refused("ValidationException", "SequenceNumber", read, shard, "AFTER", start - 2)
+            records += len(whole)
+        self.assertEqual(records, 40)
+
     def test_pages(self):
         client = self.client()
         client.create(self.table, StreamSpecification=BOTH)

@@ -341,6 +341,11 @@ static void the_limit_in_bytes_trims_the_oldest(void **state)
     op->stream->type = ITERATOR_AT_SEQUENCE_NUMBER;
     op->stream->number = stream->shards[0].first;
     assert_int_equal(fixture_do(&f, 0, op), API_TRIMMED_DATA);
+    op = consumer_ask(&f, OP_GET_SHARD_ITERATOR, "tbl", label_ms);
+    op->stream->shard = first.shard;
+    op->stream->type = ITERATOR_AFTER_SEQUENCE_NUMBER;
+    op->stream->number = stream->shards[0].first - 1;
+    assert_int_equal(fixture_do(&f, 0, op), API_TRIMMED_DATA);
     size_t before = strlen(consumer_read_all(&f, 0, "tbl", label_ms));
     assert_true(before > 0); /* from the horizon on */
     fixture_restart(&f, 0);

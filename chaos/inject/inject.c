@@ -287,13 +287,18 @@ void inject_serves(struct inject *inject, uint8_t region)
 
 /* ---- Time ---- */
 
-/* Ends what commands have begun, also since healing began. Returns whether no fault is left. */
+/* Ends the faults that commands began before the heal. It also ends those that nobody began, such
+ * as the crash of a Region that is starting. Returns whether all earlier faults are undone. */
 static bool heal_commands(struct inject *inject)
 {
     struct evidence *evidence = inject->config.evidence;
-    bool whole = true;
+    bool whole = true, has_later = false;
     for (struct fault *fault = NULL; inject_next_fault(inject, &fault);) {
         if (fault_outlasts_healing(fault))
+            continue;
+        fault->active.precedes_heal |= fault->of_command && fault->command == NULL;
+        has_later |= !fault->active.precedes_heal;
+        if (!fault->active.precedes_heal)
             continue;
         whole = false;
         if (!fault->active.lasts || (!fault->of_command && fault->command == NULL))
@@ -304,7 +309,7 @@ static bool heal_commands(struct inject *inject)
                            scenario_verb_info(fault->record->verb)->name, fault->record->target);
         fault_end(fault);
     }
-    if (whole)
+    if (whole && !has_later)
         inject_clean_links(inject);
     return whole;
 }
@@ -316,7 +321,8 @@ static void heal_step(struct inject *inject, uint64_t now_ns)
     for (uint32_t i = 0; i < inject->target_count; i++) {
         struct fault_target *target = &inject->targets[i];
         if ((fault_target_running(target) && fault_target_settled(target)) ||
-            region_is_forgotten(target->region))
+            region_is_forgotten(target->region) ||
+            active_faults_struck_since_heal(&inject->faults, i))
             continue;
         whole = false;
         buf_printf(&waits, "%s%s is %s", waits.len == 0 ? "" : ", ", target->region->name,
@@ -380,8 +386,8 @@ void inject_wake(struct inject *inject)
 void inject_heal(struct inject *inject, uint64_t timeout_ns,
                  void (*done)(void *context, bool good, const char *error), void *context)
 {
-    check(!inject->healing);
     add_targets(inject);
+    active_faults_begin_heal(&inject->faults);
     heal_commands(inject);
     for (int round = 0; round < HEAL_ROUNDS; round++)
         for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)

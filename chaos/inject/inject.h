@@ -72,8 +72,9 @@ const char *inject_undo(struct inject *inject, const char *id, const char *comma
 /* Whether a fault of that id has ended, and its parts are not restored yet. */
 bool inject_is_ending(const struct inject *inject, const char *id);
 /* Ends all but those that outlast healing: a disabled key, a routing control that a command has
- * switched off, and the death of a forgotten Region. `done` is called once nothing else holds and
- * every Region that should run does, or the timeout is over. */
+ * switched off, and the death of a forgotten Region. `done` is called once they are undone and
+ * every Region that should run does, or the timeout is over. Faults that begin meanwhile stay. A
+ * second call replaces the first, whose `done` is then not called. */
 void inject_heal(struct inject *inject, uint64_t timeout_ns,
                  void (*done)(void *context, bool good, const char *error), void *context);
 /* Its process serves: before that is noted as an event. Notes in the evidence what the Region has

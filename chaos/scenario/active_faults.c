@@ -233,6 +233,26 @@ bool active_fault_ends(const struct active_fault *ender, const struct active_fau
             (other->regions & ender->regions) != 0);
 }
 
+/* ---- Healing ---- */
+
+void active_faults_begin_heal(struct active_faults *faults)
+{
+    for (struct active_fault *fault = NULL; next(faults, &fault);)
+        fault->precedes_heal = true;
+}
+
+bool active_faults_struck_since_heal(const struct active_faults *faults, uint32_t index)
+{
+    for (struct active_fault *fault = NULL; next(faults, &fault);) {
+        enum scenario_target target = scenario_verb_target(fault->spec->verb);
+        bool may_stop = target == TARGET_PROCESS || target == TARGET_DISK || target == TARGET_STORE;
+        if (!fault->precedes_heal &&
+            (fault->held >> index & 1 || (may_stop && active_fault_on_region(fault, index))))
+            return true;
+    }
+    return false;
+}
+
 /* ---- The wanted state ---- */
 
 static bool is_held(const struct active_faults *faults, uint32_t index, uint32_t flag)

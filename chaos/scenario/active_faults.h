@@ -28,6 +28,7 @@ struct active_fault {
     uint16_t pairs[ACTIVE_REGIONS_MAX]; /* [from]: the receivers of its links */
     uint16_t held;                      /* it keeps them dead or paused; a restart, past its end */
     bool lasts;                         /* it has begun and not ended */
+    bool precedes_heal;                 /* it began before the latest heal */
     uint32_t steps;                     /* its beginning is the first */
     uint32_t signs;                     /* enum fault_sign: those that the back end has observed */
     uint8_t heir;                       /* leader.transfer: the Region that is to lead */
@@ -91,6 +92,12 @@ static inline bool active_fault_had_effect(const struct active_fault *fault)
 {
     return (scenario_verb_info(fault->spec->verb)->signs & ~fault->signs) == 0;
 }
+
+/* Marks the faults that have begun so far. A heal ends these, and is over once they are undone and
+ * the Regions run. It neither ends a later fault, nor waits for one. */
+void active_faults_begin_heal(struct active_faults *faults);
+/* Whether a fault that began after the latest heal may keep the Region from running. */
+bool active_faults_struck_since_heal(const struct active_faults *faults, uint32_t index);
 
 /* Healing ends the faults in two rounds, and those that hold a process in the second. A fault that
  * met only a dead Region would otherwise seem to have an effect when healing starts that Region. */

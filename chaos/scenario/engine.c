@@ -117,7 +117,7 @@ static void begin_phase(struct engine *engine, const struct engine_input *input)
     engine->resting = phase->idle;
     engine->step_due = phase->run != NULL;
     emit(engine, ACTION_BEGIN_PHASE);
-    if (phase->heal && !engine->healing) {
+    if (phase->heal) {
         engine->healing = true;
         note_heal(engine, &input->faults);
         emit(engine, ACTION_HEAL);

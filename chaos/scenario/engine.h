@@ -29,7 +29,7 @@ enum engine_stage {
 enum engine_input_kind {
     ENGINE_TICK,     /* every ENGINE_TICK_NS; the only kind that needs `load` and `replicas` */
     ENGINE_DEADLINE, /* engine_deadline has come */
-    ENGINE_HEALED    /* the result of ACTION_HEAL, with `heal_error` */
+    ENGINE_HEALED    /* the result of the latest ACTION_HEAL, with `heal_error` */
 };
 
 enum engine_wait { WAIT_PENDING, WAIT_MET, WAIT_IN_VAIN };
@@ -80,7 +80,7 @@ enum engine_action_kind {
     ACTION_REST,        /* pause the built-in clients until the next phase */
     ACTION_RUN_STEP,    /* start the command of `phase` */
     ACTION_BEGIN_FAULT, /* begin `fault`, the scenario's fault number `index` */
-    ACTION_HEAL,        /* end all faults, start all Regions, and report ENGINE_HEALED */
+    ACTION_HEAL,        /* end the faults so far, start their Regions, report ENGINE_HEALED */
     ACTION_DRAIN,       /* stop the clients, the step and the service for good */
     ACTION_SETTLE,      /* the wait for equal replicas begins */
     ACTION_FINISH,      /* the last action; read the items, unless the run has failed */

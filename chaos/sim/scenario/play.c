@@ -163,6 +163,7 @@ static void act(void *context, const struct engine_action *action)
         play_fault_begin(play, &play->faults[action->index]);
         break;
     case ACTION_HEAL:
+        active_faults_begin_heal(&play->active);
         play_heal(play);
         break;
     case ACTION_RUN_STEP: /* play_accepts has refused it */
@@ -177,15 +178,6 @@ static void act(void *context, const struct engine_action *action)
     }
 }
 
-/* Returns the name of a Region that does not run, or NULL. */
-static const char *find_stopped(const struct play *play)
-{
-    for (uint32_t i = 0; i < play->cluster.node_count; i++)
-        if (!play_node_runs(play, i))
-            return play->scenario->cluster.region[i].name;
-    return NULL;
-}
-
 static void step(struct play *play, enum engine_input_kind kind, const char *heal_error)
 {
     struct engine_input input = {
@@ -193,8 +185,10 @@ static void step(struct play *play, enum engine_input_kind kind, const char *hea
         .now_ns = now_of(play),
         .failed = play->evidence->harness != NULL,
         .heal_error = heal_error,
-        .faults.all_run = find_stopped(play) == NULL,
+        .faults.all_run = true,
         .load = {.writes = play->evidence->history.write_count, .drained = play->under_way == 0}};
+    for (uint32_t i = 0; i < play->cluster.node_count; i++)
+        input.faults.all_run &= play_node_runs(play, i);
     for (struct play_fault *fault = NULL; play_next_fault(play, &fault);)
         input.faults.active += fault->active.lasts;
     stop_if_measure(play->evidence, NULL, input.now_ns, &input.load);
@@ -206,8 +200,12 @@ static void step(struct play *play, enum engine_input_kind kind, const char *hea
 /* Tells the engine when healing has succeeded or run out of time. A restart outlasts healing. */
 static void follow_healing(struct play *play)
 {
-    const char *stopped = find_stopped(play);
-    if (stopped == NULL && active_faults_next(&play->active, NULL) == NULL)
+    const char *stopped = NULL;
+    const struct active_fault *oldest = active_faults_next(&play->active, NULL);
+    for (uint32_t i = 0; i < play->cluster.node_count && stopped == NULL; i++)
+        if (!play_node_runs(play, i) && !active_faults_struck_since_heal(&play->active, i))
+            stopped = play->scenario->cluster.region[i].name;
+    if (stopped == NULL && (oldest == NULL || !oldest->precedes_heal))
         step(play, ENGINE_HEALED, NULL);
     else if (now_of(play) - play->engine.healed_ns >= ENGINE_HEAL_NS)
         step(play, ENGINE_HEALED,

@@ -13,6 +13,7 @@
 #include "chaos/scenario/active_faults.h"
 #include "chaos/scenario/engine.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/rng.h"
 
 #define STRONG "cluster: {mode: strong, regions: [us-east-1, us-east-2, us-west-2]}, "
 #define PROGRAM "workload: {exec: a}, "
@@ -196,6 +197,46 @@ static void a_step_follows_healing_and_delays_the_timeout(void **state)
     expect_until(9000, "6100 timeout drain");
 }
 
+/* Healing takes a random time, so later phases often begin before it is over. */
+static void each_healing_phase_heals_before_its_own_faults(void **state)
+{
+    (void)state;
+    uint32_t overlaps = 0;
+    for (uint64_t seed = 1; seed <= 500; seed++) {
+        struct buf yaml cleanup(buf_deinit) = {0}, wanted cleanup(buf_deinit) = {0};
+        struct buf acted cleanup(buf_deinit) = {0};
+        struct rng rng;
+        rng_init(&rng, seed);
+        buf_append_text(&yaml, "phases: [");
+        for (uint32_t count = 1 + (uint32_t)rng_below(&rng, 8), faults = 0; count > 0; count--) {
+            bool heals = rng_below(&rng, 2), kills = rng_below(&rng, 2);
+            buf_printf(&yaml, "{for: %ums, %s faults: [", 100 + (unsigned)rng_below(&rng, 900),
+                       heals ? "do: heal-all," : "");
+            buf_append_text(&wanted, heals ? " heal" : "");
+            if (kills) {
+                buf_printf(&yaml, "{at: %ums, " KILL "}", 50 * (unsigned)rng_below(&rng, 2));
+                buf_printf(&wanted, " fault%u", faults++);
+            }
+            buf_append_text(&yaml, "]}, ");
+        }
+        buf_append_text(&yaml, "]");
+        start(buf_text(&yaml));
+        for (uint64_t now_ms = 0; engine.stage <= ENGINE_PLAYING; now_ms += 100) {
+            bool was_healing = engine.healing;
+            uint64_t healed_ns = engine.healed_ns;
+            play_until(now_ms);
+            overlaps += was_healing && engine.healed_ns != healed_ns;
+            if (engine.healing && rng_below(&rng, 10) == 0)
+                report_healed(NULL);
+        }
+        for (char *word, *rest = (char *)buf_text(&transcript); (word = strsep(&rest, " ;"));)
+            if (strcmp(word, "heal") == 0 || strncmp(word, "fault", 5) == 0)
+                buf_printf(&acted, " %s", word);
+        assert_string_equal(buf_text(&acted), buf_text(&wanted));
+    }
+    assert_true(overlaps > 100);
+}
+
 static void a_program_may_converge_within_a_phase(void **state)
 {
     (void)state;
@@ -286,6 +327,7 @@ int main(void)
         cmocka_unit_test(replicas_are_compared_at_rest),
         cmocka_unit_test(a_leader_from_before_a_fault_does_not_count),
         cmocka_unit_test(a_step_follows_healing_and_delays_the_timeout),
+        cmocka_unit_test(each_healing_phase_heals_before_its_own_faults),
         cmocka_unit_test(a_program_may_converge_within_a_phase),
         cmocka_unit_test(a_failed_run_heals_and_does_not_settle),
         cmocka_unit_test(settling_has_a_bound_for_each_cause),

@@ -151,6 +151,9 @@ static void set_sandbox(const char *directory, struct text_list *environment)
     set(environment, "AWS_CA_BUNDLE", ca_file);
     set(environment, "NODE_EXTRA_CA_CERTS", ca_file);
     set(environment, "SSL_CERT_FILE", ca_file);
+    char *bundle cleanup(text_release) = text_new("%s/" NETWORK_CA_BUNDLE_FILE, directory);
+    set(environment, "CURL_CA_BUNDLE", bundle);
+    set(environment, "REQUESTS_CA_BUNDLE", bundle); /* Python's requests has a bundle of its own */
     set_java_trust(directory, environment);
     set(environment, "AWS_EC2_METADATA_DISABLED", "true");
 }

@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/ipv6.h>
 #include <net/if.h>
 #include <sched.h>
 #include <signal.h>
@@ -44,23 +45,38 @@ static void response_init(struct response *response)
 
 /* ---- Entering ---- */
 
-/* Mounts the directory's file of the same name over `target`. A machine without that file needs no
- * cover, because the C library's default is to ask 127.0.0.1. */
-static bool cover(const char *directory, const char *target)
+const char *const network_ca_bundles[] = {
+    "/etc/ssl/certs/ca-certificates.crt", /* Debian, Ubuntu, Alpine, Arch */
+    "/etc/pki/tls/certs/ca-bundle.crt",   /* Amazon Linux, Fedora, RHEL */
+    "/etc/ssl/ca-bundle.pem",             /* SUSE */
+    NULL};
+
+/* Mounts the directory's file `name`, which begins with a slash, over `target`, if that exists. A
+ * machine without the resolver's files needs no cover, because the C library then asks 127.0.0.1.
+ */
+static bool cover(const char *directory, const char *name, const char *target)
 {
     char source[PATH_MAX + NAME_MAX];
-    const char *name = strrchr(target, '/');
     memcpy(mempcpy(source, directory, strnlen(directory, PATH_MAX)), name, strlen(name) + 1);
     return access(target, F_OK) != 0 || mount(source, target, "none", MS_BIND, NULL) == 0;
 }
 
-/* Covers the resolver's files, and hides nscd, which would look names up outside. MS_SLAVE keeps
- * these mounts from spreading to the machine. */
+static bool cover_ca_bundles(const char *directory)
+{
+    for (const char *const *path = network_ca_bundles; *path != NULL; path++)
+        if (!cover(directory, "/" NETWORK_CA_BUNDLE_FILE, *path))
+            return false;
+    return true;
+}
+
+/* Covers the resolver's files and the CAs, and hides nscd, which would look names up outside.
+ * MS_SLAVE keeps these mounts from spreading to the machine. */
 static bool make_mounts(const char *directory)
 {
     return unshare(CLONE_NEWNS) == 0 && mount("none", "/", "none", MS_REC | MS_SLAVE, NULL) == 0 &&
-           cover(directory, "/etc/" NETWORK_RESOLV_FILE) &&
-           cover(directory, "/etc/" NETWORK_NSSWITCH_FILE) &&
+           cover(directory, "/" NETWORK_RESOLV_FILE, "/etc/" NETWORK_RESOLV_FILE) &&
+           cover(directory, "/" NETWORK_NSSWITCH_FILE, "/etc/" NETWORK_NSSWITCH_FILE) &&
+           cover_ca_bundles(directory) &&
            (mount("none", "/var/run/nscd", "tmpfs", MS_RDONLY, NULL) == 0 || errno == ENOENT);
 }
 
@@ -89,11 +105,28 @@ static bool make_network(const char *uid_map, const char *gid_map)
                                           write_setting("/proc/self/gid_map", gid_map));
 }
 
+/* Adds fd00::2 to loopback, if the machine has IPv6. */
+static void add_ipv6_address(void)
+{
+    struct in6_ifreq address = {.ifr6_addr.s6_addr = {0xfd, [15] = 2},
+                                .ifr6_prefixlen = 128,
+                                .ifr6_ifindex = (int)if_nametoindex("lo")};
+    int fd cleanup(file_close) = socket(AF_INET6, SOCK_DGRAM, 0);
+    (void)ioctl(fd, SIOCSIFADDR, &address);
+}
+
+/* Gives loopback a second address in each family. With AI_ADDRCONFIG, glibc's getaddrinfo finds no
+ * name in a family whose only address is 127.0.0.1 or ::1. */
 static bool start_loopback(void)
 {
-    struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
+    struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP}, alias = {.ifr_name = "lo:2"};
+    const struct sockaddr_in second = {AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK + 1)}};
+    memcpy(&alias.ifr_addr, &second, sizeof(second));
     int fd cleanup(file_close) = socket(AF_INET, SOCK_DGRAM, 0);
-    return fd >= 0 && ioctl(fd, SIOCSIFFLAGS, &loopback) == 0;
+    if (fd < 0 || ioctl(fd, SIOCSIFFLAGS, &loopback) != 0 || ioctl(fd, SIOCSIFADDR, &alias) != 0)
+        return false;
+    add_ipv6_address();
+    return true;
 }
 
 /* Sends the socket, or errno if there is none. */

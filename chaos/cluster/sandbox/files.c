@@ -10,7 +10,7 @@
 #include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
 
-enum { NSSWITCH_BYTES_MAX = 64 << 10 };
+enum { NSSWITCH_BYTES_MAX = 64 << 10, CA_BUNDLE_BYTES_MAX = 4 << 20 };
 
 /* Keeps the machine's sources of users and groups. Its sources of hosts may ask a daemon outside.
  */
@@ -42,6 +42,19 @@ static const char *resolver_settings(void)
                : "nameserver " SANDBOX_RESOLVER_HOST "\nsearch .\n";
 }
 
+/* Writes our CA and then the system's, for clients that read no variable, such as libcurl. */
+static bool save_ca_bundle(const struct sandbox *sandbox, struct buf *error)
+{
+    struct buf bundle cleanup(buf_deinit) = {0};
+    char *own cleanup(text_release) = text_new("%s/" EXEC_CA_FILE, sandbox->directory);
+    if (!file_read(own, CA_BUNDLE_BYTES_MAX, &bundle))
+        return text_fail(error, "%s can't be read: %s", own, strerror(errno));
+    for (const char *const *path = network_ca_bundles; *path != NULL; path++)
+        if (file_read(*path, CA_BUNDLE_BYTES_MAX, &bundle))
+            break;
+    return save(sandbox, NETWORK_CA_BUNDLE_FILE, buf_view(&bundle), error);
+}
+
 bool sandbox_write_files(struct sandbox *sandbox, struct buf *error)
 {
     const struct certificate *authority = &sandbox->cluster->tls.issuer->authority;
@@ -55,5 +68,6 @@ bool sandbox_write_files(struct sandbox *sandbox, struct buf *error)
     return save(sandbox, NETWORK_RESOLV_FILE, bytes_text(resolver_settings()), error) &&
            save(sandbox, NETWORK_NSSWITCH_FILE, buf_view(&nsswitch), error) &&
            save(sandbox, EXEC_TRUST_STORE_FILE, buf_view(&store), error) &&
-           certificate_save(authority, sandbox->directory, EXEC_CA_FILE, NULL, error);
+           certificate_save(authority, sandbox->directory, EXEC_CA_FILE, NULL, error) &&
+           save_ca_bundle(sandbox, error);
 }

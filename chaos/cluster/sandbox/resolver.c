@@ -7,17 +7,8 @@
 
 #include "chaos/cluster/aws_names.h"
 #include "chaos/cluster/door/door_endpoint.h"
-#include "chaos/cluster/sandbox/dns.h"
 #include "chaos/cluster/sandbox/sandbox_internal.h"
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
-
-struct resolver {
-    uv_udp_t handle; /* first, so that freeing it frees all */
-    struct sandbox *sandbox;
-    uint32_t network;
-    char message[DNS_MESSAGE_MAX];
-};
 
 /* Finds DynamoDB's address, and starts the Region if the cluster lacks it. A Region that cannot be
  * started gets the shared address, where the front door's refusal says why. */
@@ -54,8 +45,10 @@ static void note_unknown(json_t *names, const char *name)
     json_object_set_new(names, name, json_integer((json_int_t)uv_hrtime()));
 }
 
-static struct dns_result resolve(const struct resolver *resolver, const struct dns_query *query)
+struct dns_result sandbox_resolve(void *context, const struct dns_query *query)
 {
+    const struct resolver *resolver = context;
+    loop_refresh_time(resolver->sandbox->cluster->loop);
     struct aws_name name = aws_names_find(query->name);
     if (name.dynamodb)
         return (struct dns_result){
@@ -67,36 +60,4 @@ static struct dns_result resolve(const struct resolver *resolver, const struct d
     if (query->type != DNS_TYPE_PTR)
         note_unknown(resolver->sandbox->unknown_names, query->name);
     return (struct dns_result){.exists = false};
-}
-
-static void give_space(uv_handle_t *handle, size_t suggested, uv_buf_t *ret)
-{
-    (void)suggested;
-    struct resolver *resolver = handle->data;
-    *ret = uv_buf_init(resolver->message, sizeof(resolver->message));
-}
-
-static void on_query(uv_udp_t *handle, ssize_t len, const uv_buf_t *space,
-                     const struct sockaddr *client, unsigned flags)
-{
-    (void)flags;
-    struct resolver *resolver = handle->data;
-    struct buf response cleanup(buf_deinit) = {0};
-    struct dns_query query;
-    if (len <= 0 || !dns_decode(bytes_make(space->base, (size_t)len), &query))
-        return;
-    loop_refresh_time(resolver->sandbox->cluster->loop);
-    dns_encode(&query, resolve(resolver, &query), &response);
-    const uv_buf_t datagram = uv_buf_init((char *)response.at, (unsigned)response.len);
-    (void)uv_udp_try_send(handle, &datagram, 1, client); /* else the client asks again */
-}
-
-uv_udp_t *sandbox_start_resolver(struct sandbox *sandbox, uint32_t network, int fd)
-{
-    struct resolver *resolver = xmalloc(sizeof(*resolver));
-    *resolver = (struct resolver){.handle.data = resolver, .sandbox = sandbox, .network = network};
-    check(uv_udp_init(&sandbox->cluster->loop->uv, &resolver->handle) == 0);
-    check(uv_udp_open(&resolver->handle, fd) == 0);
-    check(uv_udp_recv_start(&resolver->handle, give_space, on_query) == 0);
-    return &resolver->handle;
 }

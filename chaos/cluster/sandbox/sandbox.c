@@ -6,14 +6,14 @@
 
 #include <errno.h>
 
-#include "chaos/base/os/handle.h"
+#include "chaos/base/text/file.h"
 #include "chaos/cluster/door/door_endpoint.h"
 #include "chaos/cluster/sandbox/sandbox_internal.h"
 #include "chaos/cluster/stack/stacks.h"
 #include "conflict/base/alloc.h"
 
 enum { DNS_PORT = 53, HTTP_PORT = 80, HTTPS_PORT = 443 };
-enum { NETWORK_DESCRIPTORS = 2 }; /* the holder's channel, and the resolver */
+enum { NETWORK_DESCRIPTORS = 3 }; /* the holder's channel, and the resolver's two sockets */
 
 #define FORBIDDEN                                                                                  \
     "--sandbox needs user namespaces, which this machine refuses (%s). No program was started. "   \
@@ -184,10 +184,27 @@ struct network *sandbox_instance_networks(struct sandbox *sandbox)
 
 /* ---- Life ---- */
 
+static bool start_resolver(struct sandbox *sandbox, uint32_t network, struct buf *error)
+{
+    const struct address address = {SANDBOX_RESOLVER_HOST, DNS_PORT};
+    struct resolver *resolver = &sandbox->resolvers[network];
+    const struct dns_server_config config = {
+        &sandbox->cluster->loop->uv,
+        network_bind(&sandbox->networks[network], SOCK_DGRAM, &address),
+        network_bind(&sandbox->networks[network], SOCK_STREAM, &address), sandbox_resolve,
+        resolver};
+    if (!explain(config.udp_fd, &address, error) || !explain(config.tcp_fd, &address, error)) {
+        file_close(&config.udp_fd);
+        file_close(&config.tcp_fd);
+        return false;
+    }
+    *resolver = (struct resolver){sandbox, network, dns_server_open(&config)};
+    return true;
+}
+
 static bool open_networks(struct sandbox *sandbox, struct buf *error)
 {
     const struct service_settings *service = &sandbox->cluster->config->service.settings;
-    const struct address resolver = {SANDBOX_RESOLVER_HOST, DNS_PORT};
     for (uint32_t i = 0; i < SANDBOX_NETWORKS; i++) {
         if (i != SANDBOX_SHARED &&
             ((service->regions >> i & 1) == 0 || service->addresses[i] != NULL))
@@ -196,10 +213,8 @@ static bool open_networks(struct sandbox *sandbox, struct buf *error)
         if (status != 0)
             return text_fail(error, FORBIDDEN,
                              status == -ENOSPC ? "their limit is reached" : strerror(-status));
-        int fd = network_bind(&sandbox->networks[i], SOCK_DGRAM, &resolver);
-        if (!explain(fd, &resolver, error))
+        if (!start_resolver(sandbox, i, error))
             return false;
-        sandbox->resolvers[i] = sandbox_start_resolver(sandbox, i, fd);
     }
     return true;
 }
@@ -236,8 +251,7 @@ void sandbox_close(struct sandbox *sandbox)
         return;
     proxy_set_deinit(&sandbox->forwards);
     for (uint32_t i = 0; i < SANDBOX_NETWORKS; i++) {
-        if (sandbox->resolvers[i] != NULL)
-            handle_close(sandbox->resolvers[i], sandbox->resolvers[i]);
+        dns_server_close(sandbox->resolvers[i].server);
         network_close(&sandbox->networks[i]);
     }
     descriptors_release(&sandbox->cluster->loop->descriptors, &sandbox->reserve);

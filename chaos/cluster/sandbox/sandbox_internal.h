@@ -4,6 +4,7 @@
 
 /* Holds what the files of the sandbox share. */
 
+#include "chaos/cluster/sandbox/dns_server.h"
 #include "chaos/cluster/sandbox/sandbox.h"
 
 /* The networks of the instances come first, by the index of their Region. */
@@ -14,12 +15,18 @@ enum { SANDBOX_UNKNOWN_NAMES_MAX = 32 };
 enum { SANDBOX_REGIONS_IP = 0x7f350000, SANDBOX_SERVICES_IP = 0x7f350101 };
 #define SANDBOX_RESOLVER_HOST "127.0.0.1"
 
+struct resolver { /* of one network */
+    struct sandbox *sandbox;
+    uint32_t network;
+    struct dns_server *server;
+};
+
 struct sandbox {
     struct cluster *cluster;
     struct door *door;
     char *directory;
     struct network networks[SANDBOX_NETWORKS];
-    uv_udp_t *resolvers[SANDBOX_NETWORKS];
+    struct resolver resolvers[SANDBOX_NETWORKS];
     struct descriptor_claim reserve;
     uint32_t region_count;     /* of the cluster's first Regions, which have their listeners */
     struct proxy_set forwards; /* apart from the cluster's proxies, which users can change */
@@ -33,7 +40,7 @@ struct sandbox {
 bool sandbox_add_regions(struct sandbox *sandbox, struct buf *error);
 /* files.c: sets sandbox->directory, and writes the files that programs need there. */
 bool sandbox_write_files(struct sandbox *sandbox, struct buf *error);
-/* resolver.c: serves DNS on a bound UDP socket, which it takes. Close it with handle_close. */
-uv_udp_t *sandbox_start_resolver(struct sandbox *sandbox, uint32_t network, int fd);
+/* resolver.c: answers a query to the struct resolver in `context`. */
+struct dns_result sandbox_resolve(void *context, const struct dns_query *query);
 
 #endif

@@ -98,6 +98,27 @@ class Network(Case):
             self.assertEqual(self.inside(f"get('https://{name}'), get('http://{name}')"), [200, 200], name)
         self.assertIn(JAPAN, self.command("status"))
 
+    def test_each_way_to_look_a_name_up(self):
+        self.up()
+        address = self.inside(f"socket.gethostbyname('{HOST}')")
+        for family in "AF_INET", "AF_UNSPEC":
+            self.assertEqual(self.inside(f"socket.getaddrinfo('{HOST}', 443, socket.{family}, "
+                                         "flags=socket.AI_ADDRCONFIG)[0][4]"), [address, 443])
+        everywhere = "sorted(each[4] for each in socket.getaddrinfo('localhost', 80, flags={}))"
+        self.assertEqual(self.inside(everywhere.format("socket.AI_ADDRCONFIG")), self.inside(everywhere.format(0)))
+        self.assertEqual(self.inside(f"lookup_by_tcp('{HOST}', 'example.test', '{HOST}', idle=32)"),
+                         [address, None, address])
+
+    def test_clients_that_read_no_variable_trust_the_cluster(self):
+        self.up()
+        own, *bundles = (self.inside(f"open(os.environ['{name}']).read()")
+                         for name in ("SSL_CERT_FILE", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE"))
+        self.assertEqual([own in bundle for bundle in bundles], [True, True])
+        code = self.inside(f"curl('https://{HOST}/')")
+        if code is None:
+            self.skipTest("libcurl is not installed")
+        self.assertEqual(code, 0)
+
     def test_only_tidemark_and_allowed_ports_can_be_reached(self):
         (allowed, allowed_port), (_, other_port) = self.listen(), self.listen()
         self.up("--allow-port", allowed_port, "--dax", USA)

@@ -12,6 +12,7 @@
 
 #include "chaos/base/os/signals.h"
 #include "chaos/base/text/file.h"
+#include "chaos/base/text/parameters.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cli/command_table.h"
 #include "chaos/cluster/config/config_scenario.h"
@@ -74,18 +75,16 @@ static void take_map(void *arguments, char *text, struct argp_state *state)
 static void take_parameter(void *arguments, char *text, struct argp_state *state)
 {
     struct import_options *import = &((struct arguments *)arguments)->import;
-    char *equals = strchr(text, '=');
-    if (equals == NULL || equals == text) {
+    const char *equals = strchr(text, '=');
+    if (parameters_file(text) == NULL && (equals == NULL || equals == text))
         option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: expected NAME=VALUE, came '%s'",
                       text);
-    } else if (import->parameter_count == IMPORT_PARAMETERS_MAX ||
-               strlen(equals + 1) > IMPORT_VALUE_LEN_MAX) {
+    else if (import->parameter_count == IMPORT_PARAMETERS_MAX ||
+             (equals != NULL && strlen(equals + 1) > IMPORT_VALUE_LEN_MAX))
         option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: at most %d, of %d bytes each",
                       IMPORT_PARAMETERS_MAX, IMPORT_VALUE_LEN_MAX);
-    } else {
-        *equals = 0;
-        import->parameters[import->parameter_count++] = (struct import_parameter){text, equals + 1};
-    }
+    else
+        import->parameters[import->parameter_count++] = text;
 }
 
 static void take_shard(void *arguments, char *text, struct argp_state *state)

@@ -5,6 +5,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/json_limit.h"
+#include "chaos/base/text/parameters.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/control/routes.h"
@@ -72,8 +73,7 @@ static bool read_sources(json_t *body, struct table_sources *to, struct buf *err
     json_each_member(name, value, parameters) {
         if (!json_is_string(value) || strchr(name, '=') != NULL)
             return text_fail(error, EXPECTED_BODY);
-        json_array_append_new(to->parameters,
-                              json_sprintf("%s=%s", name, json_string_value(value)));
+        parameters_append(&to->parameters, name, json_string_value(value));
     }
     json_each_member(name, value, items)
         if (!add_files(value, name, to, error))

@@ -104,11 +104,12 @@ struct table_plans {
     uint32_t count;
     struct resource_plan *resources;
     uint32_t resource_count, resource_cap, resource_steps;
-    uint16_t region;          /* of a table whose file names none */
-    struct accounts accounts; /* of the cluster */
-    json_t *parameters;       /* values for templates, by name */
-    json_t *used_parameters;  /* those of the names that a template knows */
-    uint64_t stack_regions;   /* those that a template was read for, as bits by ID */
+    uint16_t region;             /* of a table whose file names none */
+    struct accounts accounts;    /* of the cluster */
+    json_t *parameters;          /* values for templates, by name */
+    json_t *used_parameters;     /* those of the names that a template knows */
+    const char *false_condition; /* a line on the first table that its Condition left out */
+    uint64_t stack_regions;      /* those that a template was read for, as bits by ID */
     /* While a template is read for one of several Regions: that Region. Notes then name it. */
     const char *stack_region;
     struct buf notes; /* lines for the user: what was left out or changed */

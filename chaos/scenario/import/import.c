@@ -8,6 +8,8 @@
 #include <stdarg.h>
 #include <stdio.h>
 
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/parameters.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "chaos/scenario/import/import_internal.h"
@@ -32,28 +34,60 @@ static void drop_nulls(struct node *node)
     }
 }
 
-/* Refuses a parameter that the file does not know, as a misspelt one would leave the default. */
-static bool check_parameters(const struct import *import)
+static bool knows_parameter(const struct import *import, const char *name)
 {
-    const struct node *declared = node_find(import->documents[0], "Parameters");
-    const struct node *resources = node_find(import->documents[0], "Resources");
     static const char *const pseudo[] = {
         "AWS::AccountId", "AWS::Partition", "AWS::Region", "AWS::StackId",
         "AWS::StackName", "AWS::URLSuffix", NULL};
-    struct buf *error = import->reader.error;
+    return node_find(node_find(import->documents[0], "Parameters"), name) != NULL ||
+           node_find(node_find(import->documents[0], "Resources"), name) != NULL ||
+           import_among(name, pseudo);
+}
+
+static const char *find_nearest_parameter(const struct import *import, const char *name)
+{
+    const struct node *declared = node_find(import->documents[0], "Parameters");
+    for (const struct node *at = declared ? declared->first : NULL; at && at->key; at = at->next)
+        if (field_nearest(name, &at->key, 1) != NULL)
+            return at->key;
+    return NULL;
+}
+
+static bool read_parameters(struct import *import)
+{
     for (uint32_t i = 0; i < import->options->parameter_count; i++) {
-        const char *name = import->options->parameters[i].name;
-        if (resources == NULL)
+        const char *text = import->options->parameters[i];
+        json_t *names cleanup(json_decrefp) = parameters_later_names(text);
+        bool split = false;
+        json_each_member(name, value, names)
+            split |= knows_parameter(import, name) || find_nearest_parameter(import, name) != NULL;
+        if (names != NULL && !split)
+            import_note(import, import->documents[0], "--parameters %.256s " PARAMETERS_AS_ONE,
+                        text);
+        if (!parameters_read(text, split, import->parameters, import->reader.error))
+            return false;
+    }
+    return true;
+}
+
+/* Refuses a parameter that the file does not know, as a misspelt one would leave the default. */
+static bool check_parameters(const struct import *import)
+{
+    struct buf *error = import->reader.error;
+    json_each_member(name, value, import->parameters) {
+        if (node_find(import->documents[0], "Resources") == NULL)
             return text_fail(error, "%s: --parameters needs a CloudFormation file\n",
                              import->reader.file);
-        if (node_find(declared, name) || node_find(resources, name) || import_among(name, pseudo))
+        if (json_string_length(value) > IMPORT_VALUE_LEN_MAX)
+            return text_fail(error, "--parameters: %.256s: expected at most %d bytes\n", name,
+                             IMPORT_VALUE_LEN_MAX);
+        if (knows_parameter(import, name))
             continue;
         buf_printf(error, "%s: --parameters: the file has no parameter %.256s", import->reader.file,
                    name);
-        for (const struct node *at = declared ? declared->first : NULL; at && at->key;
-             at = at->next)
-            if (field_nearest(name, &at->key, 1) != NULL)
-                return text_fail(error, ": did you mean %.256s?\n", at->key);
+        const char *meant = find_nearest_parameter(import, name);
+        if (meant != NULL)
+            buf_printf(error, ": did you mean %.256s?", meant);
         return text_fail(error, "\n");
     }
     return true;
@@ -61,10 +95,7 @@ static bool check_parameters(const struct import *import)
 
 const char *import_find_parameter(const struct import *import, const char *name)
 {
-    for (uint32_t i = import->options->parameter_count; i-- > 0;)
-        if (strcmp(import->options->parameters[i].name, name) == 0)
-            return import->options->parameters[i].value;
-    return NULL;
+    return json_get_text(import->parameters, name);
 }
 
 bool import_open(struct import *import, const char *file, struct bytes text, struct buf *error)
@@ -79,11 +110,13 @@ bool import_open(struct import *import, const char *file, struct bytes text, str
         return false;
     for (uint32_t i = 0; i < import->document_count; i++)
         drop_nulls(import->documents[i]);
-    return check_parameters(import);
+    import->parameters = json_object();
+    return read_parameters(import) && check_parameters(import);
 }
 
 void import_close(struct import *import)
 {
+    json_decref(import->parameters);
     buf_deinit(&import->faults);
     buf_deinit(&import->notes);
     arena_deinit(&import->arena);

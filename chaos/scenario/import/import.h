@@ -15,10 +15,6 @@ enum {
     IMPORT_VALUE_LEN_MAX = 4096, /* CloudFormation's limit for a parameter */
 };
 
-struct import_parameter { /* of a CloudFormation file */
-    const char *name, *value;
-};
-
 struct import_name {
     const char *selector; /* a pod's name, namespace or label value, a target's name */
     const char *region;
@@ -32,7 +28,7 @@ struct import_options {
     const char *stop_if; /* stands for the template's alarms: "error_rate: '>0.5 for 30s'" */
     struct import_name names[IMPORT_NAMES_MAX];
     uint32_t name_count;
-    struct import_parameter parameters[IMPORT_PARAMETERS_MAX]; /* the last of a name wins */
+    const char *parameters[IMPORT_PARAMETERS_MAX]; /* as in parameters.h; a name's last one wins */
     uint32_t parameter_count;
 };
 

@@ -29,6 +29,7 @@ struct import {
     struct buf notes;
     struct import_line *lines; /* SCENARIO_FAULTS_MAX, and one that all further faults share */
     uint32_t fault_count, note_count;
+    json_t *parameters;        /* the values of --parameters, by name */
     uint32_t list_value_count; /* that CloudFormation's list parameters have expanded to */
     uint64_t end_ns;           /* of the last fault */
     bool stops;                /* there was an alarm, and options->stop_if is for it */

@@ -221,8 +221,9 @@ static bool read_tables(struct table_plans *plans, const json_t *paths, struct b
         return good;
     buf_append_bytes(error, plans_summarize_notes(plans)); /* they tell what was left out */
     for (size_t i = 0; i < json_array_size(paths); i++)
-        buf_printf(error, "%s: defines no table, or only tables whose Condition is false\n",
-                   text_at(paths, i));
+        buf_printf(error, "%s: defines no table\n", text_at(paths, i));
+    if (plans->false_condition != NULL)
+        buf_printf(error, "%s\n", plans->false_condition);
     return false;
 }
 
@@ -230,10 +231,12 @@ static bool read_tables(struct table_plans *plans, const json_t *paths, struct b
 
 static bool assign_items(struct table_plans *plans, const char *pair, struct buf *error)
 {
-    const char *path, *name = sources_split_pair(plans, pair, "--items TABLE=PATH", &path, error);
+    const char *equals = strchr(pair, '=');
     bool found = false, joins = false;
-    if (name == NULL)
-        return false;
+    if (equals == NULL || equals == pair)
+        return text_fail(error, "expected --items TABLE=PATH, came '%.256s'\n", pair);
+    const char *name = bytes_copy_text(&plans->arena, bytes_make(pair, (size_t)(equals - pair)));
+    const char *path = equals + 1;
     json_array_append_new(plans->inputs, text_json_new(path));
     for (struct table_plan *plan = plans->first; plan != NULL; plan = plan->next) {
         if (strcmp(name, plan->name) != 0 &&
@@ -382,6 +385,42 @@ static bool check_items(struct table_plans *plans, struct table_plan *plan, stru
     return outcome == ITEM_END;
 }
 
+static bool read_templates(const struct table_sources *sources, struct table_plans *plans,
+                           const struct table_plans *trial, struct buf *error)
+{
+    if (sources->texts != NULL) {
+        plans->texts = plans_own(plans, json_incref(sources->texts));
+    } else {
+        plans->read_text = read_included;
+        plans->get_variable = getenv;
+    }
+    return parameters_take(plans, sources->parameters, trial, error) &&
+           read_tables(plans, sources->tables, error);
+}
+
+static bool has_pipe(const json_t *paths)
+{
+    json_each(path, paths)
+        if (is_of_kind(json_string_value(path), S_IFIFO))
+            return true;
+    return false;
+}
+
+/* Reads the templates twice if only their names can tell what `A=1 B=2` means. A pipe can be read
+ * only once, so such a text is then split. */
+static bool read_with_parameters(const struct table_sources *sources, struct table_plans *plans,
+                                 struct buf *error)
+{
+    if (!parameters_are_ambiguous(sources->parameters) ||
+        (sources->texts == NULL && has_pipe(sources->tables)))
+        return read_templates(sources, plans, NULL, error);
+    struct buf ignored cleanup(buf_deinit) = {0};
+    struct table_plans trial cleanup(plans_deinit);
+    plans_init(&trial, plans->region, &plans->accounts);
+    (void)read_templates(sources, &trial, NULL, &ignored);
+    return read_templates(sources, plans, &trial, error);
+}
+
 bool sources_read(const struct table_sources *sources, struct table_plans *plans, struct buf *error)
 {
     if (json_array_size(sources->tables) == 0) {
@@ -390,15 +429,7 @@ bool sources_read(const struct table_sources *sources, struct table_plans *plans
             buf_printf(error, "--items and --parameters need a file of tables\n");
         return idle;
     }
-    if (!parameters_take(plans, sources->parameters, error))
-        return false;
-    if (sources->texts != NULL) {
-        plans->texts = plans_own(plans, json_incref(sources->texts));
-    } else {
-        plans->read_text = read_included;
-        plans->get_variable = getenv;
-    }
-    bool all_read = read_tables(plans, sources->tables, error);
+    bool all_read = read_with_parameters(sources, plans, error);
     bool good = parameters_check(plans, all_read, error);
     if (!all_read)
         return false;

@@ -11,10 +11,11 @@ bool sources_cannot_read(const char *path, const char *reason, struct buf *error
 const char *sources_join(struct table_plans *plans, const char *folder, const char *name);
 bool sources_is_file(const char *path);
 
-/* Splits NAME=VALUE, and returns the name. NULL: `error` says that `form` was expected. */
-const char *sources_split_pair(struct table_plans *plans, const char *pair, const char *form,
-                               const char **ret_value, struct buf *error);
-bool parameters_take(struct table_plans *plans, const json_t *pairs, struct buf *error);
+/* Whether one of the texts may hold several parameters, or one whose value has spaces. */
+bool parameters_are_ambiguous(const json_t *texts);
+/* `trial` has the names that the templates know, which decide an ambiguous text. It may be NULL. */
+bool parameters_take(struct table_plans *plans, const json_t *texts,
+                     const struct table_plans *trial, struct buf *error);
 /* Refuses a name that no file knows. After a mistake in a file, not all names are known. Then only
  * misspellings are told. */
 bool parameters_check(struct table_plans *plans, bool all_read, struct buf *error);

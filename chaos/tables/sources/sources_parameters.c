@@ -5,35 +5,13 @@
 #include "chaos/tables/sources/sources_internal.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/parameters.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/scenario/fields.h"
+#include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
-
-const char *sources_split_pair(struct table_plans *plans, const char *pair, const char *form,
-                               const char **ret_value, struct buf *error)
-{
-    const char *equals = strchr(pair, '=');
-    if (equals == NULL || equals == pair) {
-        buf_printf(error, "expected %s, came '%.256s'\n", form, pair);
-        return NULL;
-    }
-    *ret_value = equals + 1;
-    return bytes_copy_text(&plans->arena, bytes_make(pair, (size_t)(equals - pair)));
-}
-
-bool parameters_take(struct table_plans *plans, const json_t *pairs, struct buf *error)
-{
-    json_each(pair, pairs) {
-        const char *value, *name = sources_split_pair(plans, json_string_value(pair),
-                                                      "--parameters NAME=VALUE", &value, error);
-        if (name == NULL)
-            return false;
-        if (json_object_set_new(plans->parameters, name, json_string(value)) != 0)
-            return text_fail(error, "--parameters: names and values must be UTF-8\n");
-    }
-    return true;
-}
 
 /* A parameter that the templates know and that the user has not given. NULL: none is near. */
 static const char *nearest_parameter(const struct table_plans *plans, const char *word)
@@ -48,12 +26,62 @@ static const char *nearest_parameter(const struct table_plans *plans, const char
     return NULL;
 }
 
+/* Returns the name without its Region. */
+static const char *split_name(const char *given, uint16_t *ret_region)
+{
+    size_t len = strcspn(given, ":");
+    *ret_region = given[len] != 0 ? region_id_find(bytes_make(given, len)) : REGION_ID_NONE;
+    return *ret_region != REGION_ID_NONE ? given + len + 1 : given;
+}
+
+bool parameters_are_ambiguous(const json_t *texts)
+{
+    json_each(text, texts) {
+        json_t *names cleanup(json_decrefp) = parameters_later_names(json_string_value(text));
+        if (names != NULL)
+            return true;
+    }
+    return false;
+}
+
+/* Whether one of the names is a parameter, or a misspelling of one. */
+static bool has_parameter(const struct table_plans *trial, json_t *names)
+{
+    json_each_member(given, value, names) {
+        uint16_t region;
+        const char *name = split_name(given, &region);
+        if (json_object_get(trial->used_parameters, name) != NULL ||
+            strncmp(name, "AWS::", 5) == 0 || nearest_parameter(trial, name) != NULL)
+            return true;
+    }
+    return false;
+}
+
+bool parameters_take(struct table_plans *plans, const json_t *texts,
+                     const struct table_plans *trial, struct buf *error)
+{
+    json_each(each, texts) {
+        const char *text = json_string_value(each), *path = parameters_file(text);
+        json_t *names cleanup(json_decrefp) = parameters_later_names(text);
+        bool split = names != NULL && (trial == NULL || has_parameter(trial, names));
+        if (path != NULL && plans->texts != NULL)
+            return text_fail(error, "parameters: a request cannot name a file\n");
+        if (path != NULL)
+            json_array_append_new(plans->inputs, text_json_new(path));
+        if (names != NULL && !split)
+            plans_note(plans, &(struct table_plan){.origin = "--parameters", .name = text},
+                       "it " PARAMETERS_AS_ONE);
+        if (!parameters_read(text, split, plans->parameters, error))
+            return false;
+    }
+    return true;
+}
+
 static bool check_parameter(const struct table_plans *plans, const char *given, bool all_read,
                             struct buf *error)
 {
-    size_t len = strcspn(given, ":");
-    uint16_t region = given[len] != 0 ? region_id_find(bytes_make(given, len)) : REGION_ID_NONE;
-    const char *name = region != REGION_ID_NONE ? given + len + 1 : given;
+    uint16_t region;
+    const char *name = split_name(given, &region);
     if (json_object_get(plans->used_parameters, given) != NULL)
         return true;
     if (all_read && region != REGION_ID_NONE && !(plans->stack_regions >> region & 1))

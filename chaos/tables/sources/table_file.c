@@ -6,6 +6,8 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/json_limit.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/tables/sources/banner.h"
 #include "chaos/tables/sources/definition.h"
@@ -82,6 +84,20 @@ static void check_template_repeats(struct reader *reader, const struct node *roo
     }
 }
 
+static void note_false_condition(const struct reader *reader, const struct template_scope *scope,
+                                 const struct node *resource)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    const char *condition = node_find(resource, "Condition")->text;
+    char *line cleanup(text_release) =
+        text_new("%s:%u: %s: its Condition %s is false for a stack in %s: name another Region with "
+                 "--parameters AWS::Region=REGION, or set the parameters that the Condition tests",
+                 reader->file, resource->key_line, resource->key,
+                 condition != NULL ? condition : "", region_id_name(scope->region));
+    text_line(bytes_text(line), SIZE_MAX, &text);
+    scope->plans->false_condition = bytes_copy_text(&scope->plans->arena, buf_view(&text));
+}
+
 static void read_resource(struct reader *reader, struct template_scope *scope,
                           const struct node *resource)
 {
@@ -98,6 +114,8 @@ static void read_resource(struct reader *reader, struct template_scope *scope,
         definition.table = table != NULL ? table : &empty;
         if (reader->errors == errors)
             definition_read(&definition);
+    } else if (scope->plans->false_condition == NULL) {
+        note_false_condition(reader, scope, resource);
     }
 }
 

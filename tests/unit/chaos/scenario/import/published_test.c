@@ -140,7 +140,7 @@ static void cloudformation(void **state)
 #define GIVEN(name, value)                                                                         \
     &(struct import_options)                                                                       \
     {                                                                                              \
-        .parameters = {{name, value}}, .parameter_count = 1                                        \
+        .parameters = {name "=" value}, .parameter_count = 1                                       \
     }
 #define TARGETED(arns)                                                                             \
     "Parameters: {Arns: {Type: CommaDelimitedList}}\n"                                             \
@@ -154,6 +154,9 @@ static void cloudformation_parameters(void **state)
     expect(STACK("!Ref Open"), 0, NULL, "--parameters NAME=VALUE");
     expect_with(GIVEN("Open", "PT3M"), STACK("!Ref Open"), 1, "for: 3m, do", "other parameters");
     expect_with(GIVEN("Minutes", "2"), STACK("!Sub 'PT${Minutes}M'"), 1, "for: 2m, do", "note");
+    expect_with(GIVEN("Minutes", "2 Open=PT3M"), STACK("!Ref Open"), 1, "for: 3m, do", "note");
+    expect_with(GIVEN("ParameterKey", "Open,ParameterValue=PT3M"), STACK("!Ref Open"), 1,
+                "for: 3m, do", "note");
     expect_with(GIVEN("Minuts", "2"), STACK("PT1M"), 0, NULL, "did you mean Minutes?");
     expect_with(GIVEN("Time", "2"), DESCRIBED("a"), 0, NULL, "needs a CloudFormation file");
     expect_with(GIVEN("AWS::Region", "eu-west-1"), TARGETED("[]"), 1, "\"eu-west-1\"", "note");

@@ -383,7 +383,7 @@ static void the_stages_of_the_cdk_are_followed(void **state)
     assert_tables("app", NULL,
                   "app/a/A.template.json:1: Resources: left out: manifest.json no longer has this "
                   "stack; to load it, name the file\n"
-                  "app: defines no table, or only tables whose Condition is false\n");
+                  "app: defines no table\n");
     write_file("app/manifest.json", MANIFEST(STAGE("..")), false);
     assert_tables("app", NULL, "app: cannot be read: its manifest names a Stage outside of it\n");
     struct buf many cleanup(buf_deinit) = {0};
@@ -472,6 +472,60 @@ static void a_folder_within_the_items_is_noted(void **state)
     remove_directory("seeds");
 }
 
+/* Returns the name of the template's table and the notes, or else the errors. */
+static void read_with(const char *parameter, struct buf *to)
+{
+    struct table_sources sources cleanup(sources_deinit) = {
+        .tables = json_pack("[s]", "p.yaml"), .parameters = json_pack("[s*]", parameter)};
+    struct table_plans plans cleanup(plans_deinit);
+    plans_init(&plans, region_id_find(bytes_literal("us-east-1")), NULL);
+    buf_reset(to);
+    if (sources_read(&sources, &plans, to))
+        buf_printf(to, "%s%s", plans.first->name, buf_text(&plans.notes));
+}
+
+static void the_templates_decide_how_many_parameters_a_text_has(void **state)
+{
+    (void)state;
+    struct buf outcome cleanup(buf_deinit) = {0};
+    write_file(
+        "p.yaml",
+        bytes_literal("Parameters: {Stage: {Default: s}, Team: {Default: t}, Query: {Default: q}}\n"
+                      "Resources: {T: {Type: AWS::Serverless::SimpleTable, Properties: {TableName: "
+                      "!Sub '${Stage}-${Team}'}}}"),
+        false);
+    write_file("p.json", bytes_literal("[\"Stage=a\", \"Team=b\"]"), false);
+    const char *const same[] = {
+        "Stage=a Team=b", "file://p.json",
+        "ParameterKey=Stage,ParameterValue=a ParameterKey=Team,ParameterValue=b"};
+    for (size_t i = 0; i < array_len(same); i++) {
+        read_with(same[i], &outcome);
+        assert_string_equal(buf_text(&outcome), "a-b");
+    }
+    read_with("Query=x=1 limit=2", &outcome); /* one value, with a note */
+    assert_true(bytes_starts_with(buf_view(&outcome), bytes_literal("s-t--parameters: Query")));
+    read_with("Stage=a Teem=b", &outcome);
+    assert_non_null(strstr(buf_text(&outcome), "Team?"));
+}
+
+static void a_false_condition_is_named_with_its_region(void **state)
+{
+    (void)state;
+    struct buf outcome cleanup(buf_deinit) = {0};
+    write_file(
+        "p.yaml",
+        bytes_literal(
+            "Conditions: {IsPrimary: !Equals [!Ref 'AWS::Region', eu-west-1]}\n"
+            "Resources: {Orders: {Type: AWS::Serverless::SimpleTable, Condition: IsPrimary}}"),
+        false);
+    read_with(NULL, &outcome);
+    const char *const named[] = {"p.yaml:2: Orders", "IsPrimary", "us-east-1", "AWS::Region="};
+    for (size_t i = 0; i < array_len(named); i++)
+        assert_non_null(strstr(buf_text(&outcome), named[i]));
+    read_with("AWS::Region=eu-west-1", &outcome);
+    assert_string_equal(buf_text(&outcome), "Orders");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -484,6 +538,8 @@ int main(void)
         cmocka_unit_test(an_export_is_read_by_its_summary),
         cmocka_unit_test(options_must_fit_the_files),
         cmocka_unit_test(a_misspelt_parameter_is_told_with_the_missing_one),
+        cmocka_unit_test(the_templates_decide_how_many_parameters_a_text_has),
+        cmocka_unit_test(a_false_condition_is_named_with_its_region),
         cmocka_unit_test(the_manifest_of_the_cdk_gives_each_stack_its_region),
         cmocka_unit_test(the_stages_of_the_cdk_are_followed),
         cmocka_unit_test(the_manifest_of_a_stage_names_each_stack),

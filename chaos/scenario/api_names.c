@@ -108,7 +108,7 @@ void scenario_check_api(struct reader *reader, const struct node *node,
         reader_fail(reader, node, "with an `index`, expected a reason that begins with Index");
     if (operations == NULL)
         return;
-    const struct node *at = operations->kind == NODE_LIST ? operations->first : operations;
+    const struct node *at = operations->first;
     for (uint32_t i = 0; i < fault->operations.count && at != NULL; i++, at = at->next) {
         if (fault->verb == VERB_REQUEST && fault->kind == REQUEST_EMPTY_PAGE) {
             if (strcmp(fault->operations.at[i], "GetRecords") != 0)

@@ -52,7 +52,7 @@ void scenario_read_regions(struct reader *reader, const struct node *node, void 
     uint32_t before = reader->errors;
     bool was_lost = reader->lost;
     reader->lost = true; /* until all of them are read */
-    if (!reader_wants(reader, node, NODE_LIST, "a list of Regions"))
+    if (!reader_wants_list(reader, node, "a list of Regions"))
         return;
     if (node->count == 0 || node->count > SCENARIO_REGIONS_MAX) {
         reader_fail(reader, node, "expected 1 to %d Regions, but these are %u",
@@ -290,8 +290,9 @@ json_t *scenario_schema_regions(void)
     json_t *names = json_array();
     for (uint16_t i = 1; i <= REGION_ID_MAX; i++)
         json_array_append_new(names, json_string(region_id_name(i)));
-    return json_pack("{s:s, s:{s:o}, s:i, s:i, s:b}", "type", "array", "items", "enum", names,
-                     "minItems", 1, "maxItems", SCENARIO_REGIONS_MAX, "uniqueItems", 1);
+    return json_pack("{s:[s,s], s:{s:o}, s:i, s:i, s:b}", "type", "array", "string", "items",
+                     "enum", names, "minItems", 1, "maxItems", SCENARIO_REGIONS_MAX, "uniqueItems",
+                     1);
 }
 
 json_t *scenario_schema_links(void)

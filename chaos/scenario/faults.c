@@ -369,7 +369,7 @@ void scenario_read_faults(struct reader *reader, const struct node *node, void *
     struct scenario_phase *phase = into;
     if (node_is_null(node))
         return;
-    if (!reader_wants(reader, node, NODE_LIST, "a list of faults")) {
+    if (!reader_wants_list(reader, node, "a list of faults")) {
         reader->ids_lost = true;
         return;
     }
@@ -503,6 +503,6 @@ json_t *scenario_schema_faults(void)
     json_t *verbs = json_array();
     for (uint32_t i = 0; i < SCENARIO_VERB_COUNT; i++)
         json_array_append_new(verbs, verb_schema(i));
-    return json_pack("{s:[s,s], s:{s:o}, s:i}", "type", "array", "null", "items", "oneOf", verbs,
-                     "maxItems", SCENARIO_FAULTS_MAX);
+    return json_pack("{s:[s,s,s], s:{s:o}, s:i}", "type", "array", "object", "null", "items",
+                     "oneOf", verbs, "maxItems", SCENARIO_FAULTS_MAX);
 }

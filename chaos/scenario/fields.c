@@ -62,8 +62,8 @@ const struct field_type_info field_types[] = {
                          .read_real = value_frequency},
     [FIELD_CHOICE] = {.expected = ""},
     [FIELD_REGION] = {"", .schema_types = {"string"}, "^([a-z]+-[a-z]+-[0-9]|all|leader)$"},
-    [FIELD_REGIONS] = {"a list of ", .schema_types = {"array"}},
-    [FIELD_TEXTS] = {"a list of texts", .schema_types = {"array"}},
+    [FIELD_REGIONS] = {"a list of ", .schema_types = {"array", "string"}},
+    [FIELD_TEXTS] = {"a list of texts", .schema_types = {"array", "string"}},
     [FIELD_MAP] = {.expected = "a mapping"},
     [FIELD_CUSTOM] = {"another value", .schema_types = {"string"}},
 };
@@ -102,6 +102,14 @@ bool reader_wants(struct reader *reader, const struct node *node, enum node_kind
         return true;
     reader_fail(reader, node, "expected %s, but this is %s", what, names[node->kind]);
     return false;
+}
+
+bool reader_wants_list(struct reader *reader, const struct node *node, const char *what)
+{
+    node_make_list(reader->arena, node);
+    if (node->kind != NODE_LIST)
+        reader_fail(reader, node, "no value: expected %s", what);
+    return node->kind == NODE_LIST;
 }
 
 const char *reader_path(struct reader *reader, const struct node *node)
@@ -273,8 +281,8 @@ static bool set_number(const struct field *field, struct bytes text, void *into)
 
 static bool good_text(const struct field *field, struct bytes text)
 {
-    for (size_t i = 0; i < text.len; i++)
-        if ((text.at[i] < ' ' && (text.at[i] != '\n' || !field->has_lines)) || text.at[i] == 0x7f)
+    for (size_t i = 0; i < text.len && !field->of_program; i++)
+        if (iscntrl(text.at[i]))
             return false;
     return text.len >= (uint64_t)field->min && text.len <= (uint64_t)field->max;
 }
@@ -340,6 +348,7 @@ static void read_regions(struct reader *reader, const struct node *node, const s
 {
     const struct scenario_cluster *cluster = &reader->scenario->cluster;
     uint8_t set = 0;
+    node_make_list(reader->arena, node);
     if (node->kind != NODE_LIST) {
         refuse(reader, node, field);
         return;
@@ -359,6 +368,7 @@ static void read_regions(struct reader *reader, const struct node *node, const s
 static void read_texts(struct reader *reader, const struct node *node, const struct field *field,
                        struct scenario_texts *into)
 {
+    node_make_list(reader->arena, node);
     if (node->kind != NODE_LIST || node->count == 0 || node->count > TEXTS_MAX) {
         refuse(reader, node, field);
         return;

@@ -80,7 +80,7 @@ struct field {
     json_t *(*schema)(void);
     const char *standard; /* the default, as text; NULL: the member stays as it is */
     bool required;
-    bool has_lines; /* its texts may have line feeds */
+    bool of_program; /* its texts may have control characters, as a program's arguments may */
     const char *help;
 };
 
@@ -95,6 +95,8 @@ void reader_fail(struct reader *reader, const struct node *node, const char *for
 /* False, after telling so, if the node is of another kind. */
 bool reader_wants(struct reader *reader, const struct node *node, enum node_kind kind,
                   const char *what);
+/* Like reader_wants for a list, but first makes a list of a single value. */
+bool reader_wants_list(struct reader *reader, const struct node *node, const char *what);
 /* Returns the node's path, which begins at the folder of the reader's file. NULL: it is refused. */
 const char *reader_path(struct reader *reader, const struct node *node);
 

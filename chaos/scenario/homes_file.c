@@ -31,7 +31,7 @@ static uint64_t allowed_regions(const struct reader *reader)
 
 static void read_rules(struct reader *reader, const struct node *list, json_t *texts)
 {
-    if (!reader_wants(reader, list, NODE_LIST, "a list of rules"))
+    if (!reader_wants_list(reader, list, "a list of rules"))
         return;
     if (list->count == 0)
         reader_fail(reader, list, "expected at least one rule");
@@ -149,7 +149,7 @@ static const char *move_problem(const struct move_texts *texts, uint64_t allowed
 static json_t *read_moves(struct reader *reader, const struct node *list)
 {
     json_t *moves = json_array();
-    if (!reader_wants(reader, list, NODE_LIST, "a list of moves"))
+    if (!reader_wants_list(reader, list, "a list of moves"))
         return moves;
     if (list->count > HOME_MOVES_MAX)
         reader_fail(reader, list, "expected at most %d moves", HOME_MOVES_MAX);
@@ -168,8 +168,8 @@ static json_t *read_moves(struct reader *reader, const struct node *list)
 
 static json_t *schema_of_moves(void)
 {
-    return json_pack("{s:s, s:i, s:o}", "type", "array", "maxItems", HOME_MOVES_MAX, "items",
-                     shape_schema(&move_shape));
+    return json_pack("{s:[s,s], s:i, s:o}", "type", "array", "object", "maxItems", HOME_MOVES_MAX,
+                     "items", shape_schema(&move_shape));
 }
 
 static json_t *read_set(struct reader *reader, const struct node *map)

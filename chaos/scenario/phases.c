@@ -160,7 +160,7 @@ static void read_phase(struct reader *reader, const struct node *node, struct sc
 void scenario_read_phases(struct reader *reader, const struct node *node, void *into)
 {
     struct scenario *scenario = into;
-    if (!reader_wants(reader, node, NODE_LIST, "a list of phases"))
+    if (!reader_wants_list(reader, node, "a list of phases"))
         return;
     if (node->count == 0 || node->count > SCENARIO_PHASES_MAX) {
         reader_fail(reader, node, "expected 1 to %d phases, but these are %u", SCENARIO_PHASES_MAX,
@@ -190,7 +190,7 @@ void scenario_read_phases(struct reader *reader, const struct node *node, void *
 
 json_t *scenario_schema_phases(void)
 {
-    return json_pack("{s:s, s:o, s:i, s:i}", "type", "array", "items",
+    return json_pack("{s:[s,s], s:o, s:i, s:i}", "type", "array", "object", "items",
                      shape_schema(&scenario_shape_phase), "minItems", 1, "maxItems",
                      SCENARIO_PHASES_MAX);
 }

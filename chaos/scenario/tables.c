@@ -85,8 +85,9 @@ static const struct choice key_choices[] = {
 
 static json_t *ports_schema(void)
 {
-    return json_pack("{s:s, s:i, s:i, s:{s:[s, s]}}", "type", "array", "minItems", 1, "maxItems",
-                     SANDBOX_PORTS_MAX, "items", "type", "integer", "string");
+    return json_pack("{s:[s, s, s], s:i, s:i, s:{s:[s, s]}}", "type", "array", "integer", "string",
+                     "minItems", 1, "maxItems", SANDBOX_PORTS_MAX, "items", "type", "integer",
+                     "string");
 }
 
 static const struct field cluster_fields[] = {

@@ -39,9 +39,9 @@ bool scenario_units_find(struct bytes word, uint8_t *ret)
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into)
 {
     static const struct field texts = {
-        .key = "exec", .type = FIELD_TEXTS, .offset = 0, .min = 1, .max = 4096, .has_lines = true};
+        .key = "exec", .type = FIELD_TEXTS, .max = 4096, .of_program = true};
     static const struct field text = {
-        .key = "exec", .type = FIELD_TEXT, .min = 1, .max = 4096, .has_lines = true};
+        .key = "exec", .type = FIELD_TEXT, .min = 1, .max = 4096, .of_program = true};
     struct scenario_workload *workload = into;
     if (node->kind == NODE_SCALAR) {
         const char **argv = arena_array(reader->arena, const char *, 4);
@@ -53,6 +53,8 @@ void scenario_read_exec(struct reader *reader, const struct node *node, void *in
         struct scenario_texts list = {NULL, 0};
         field_read(reader, node, &texts, &list);
         workload->exec = list.at;
+        if (node_has_text(node->first, ""))
+            reader_fail(reader, node->first, "the name of the program is empty");
     }
 }
 
@@ -190,7 +192,7 @@ void scenario_read_workload(struct reader *reader, const struct node *node, void
 
 json_t *scenario_schema_exec(void)
 {
-    return json_pack("{s:[{s:s, s:i, s:i}, {s:s, s:{s:s, s:i, s:i}, s:i, s:i}]}", "oneOf", "type",
+    return json_pack("{s:[{s:s, s:i, s:i}, {s:s, s:{s:s, s:i}, s:i, s:i}]}", "oneOf", "type",
                      "string", "minLength", 1, "maxLength", 4096, "type", "array", "items", "type",
-                     "string", "minLength", 1, "maxLength", 4096, "minItems", 1, "maxItems", 64);
+                     "string", "maxLength", 4096, "minItems", 1, "maxItems", 64);
 }

@@ -367,6 +367,24 @@ bool node_is_null(const struct node *node)
            (*node->text == 0 || strcmp(node->text, "~") == 0 || strcmp(node->text, "null") == 0);
 }
 
+void node_make_list(struct arena *arena, const struct node *node)
+{
+    if (node->kind == NODE_LIST || node_is_null(node))
+        return;
+    struct node *list = (struct node *)(uintptr_t)node;
+    struct node *value = arena_copy(arena, node, sizeof(*node));
+    value->key = NULL;
+    value->index = 0;
+    value->next = NULL;
+    value->parent = list;
+    for (struct node *child = value->first; child != NULL; child = child->next)
+        child->parent = value;
+    list->kind = NODE_LIST;
+    list->text = NULL;
+    list->count = 1;
+    list->first = list->last = value;
+}
+
 void node_path(const struct node *node, struct buf *to)
 {
     if (node->parent == NULL)

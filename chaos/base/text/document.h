@@ -64,6 +64,9 @@ const struct node *node_find(const struct node *map, const char *key);
 bool node_has_text(const struct node *node, const char *text);
 /* No value is written: `key:`, `~` or `null`. */
 bool node_is_null(const struct node *node);
+/* Turns a single value into a list of that value, in place, so that all later readers see a list.
+ * A list stays as it is, and so does a key without a value. */
+void node_make_list(struct arena *arena, const struct node *node);
 /* "phases[1].faults[0].at"; nothing at the top. */
 void node_path(const struct node *node, struct buf *to);
 

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <sys/stat.h>
 
+#include "chaos/base/text/parameters.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/scenario/fields.h"
@@ -79,7 +80,7 @@ static bool read_number(struct config_reader *file, const struct node *node, uin
 static void read_names(struct config_reader *file, const struct node *list, uint16_t *regions,
                        uint32_t *count)
 {
-    if (!reader_wants(&file->reader, list, NODE_LIST, "a list of Regions"))
+    if (!reader_wants_list(&file->reader, list, "a list of Regions"))
         return;
     for (const struct node *at = list->first; at != NULL; at = at->next)
         if (wants_text(file, at) &&
@@ -214,7 +215,7 @@ static void read_joined(struct config_reader *file, const struct node *list, con
                         const char *expected)
 {
     struct buf names cleanup(buf_deinit) = {0};
-    if (!reader_wants(&file->reader, list, NODE_LIST, expected))
+    if (!reader_wants_list(&file->reader, list, expected))
         return;
     for (const struct node *at = list->first; at != NULL; at = at->next)
         if (wants_text(file, at))
@@ -245,10 +246,7 @@ static void read_kinesis(struct config_reader *file, const struct node *list)
 
 static void read_accounts(struct config_reader *file, const struct node *node)
 {
-    if (node->kind == NODE_SCALAR)
-        read_value(file, node, "account");
-    else
-        read_joined(file, node, "account", "an account, or a list of ACCOUNT and REGION=ACCOUNT");
+    read_joined(file, node, "account", "an account, or a list of ACCOUNT and REGION=ACCOUNT");
 }
 
 static void read_homes(struct config_reader *file, const struct node *map)
@@ -284,9 +282,9 @@ static void read_auth(struct config_reader *file, const struct node *node)
 static void read_paths(struct config_reader *file, const struct node *node, const char *name,
                        json_t **array)
 {
-    bool list = node->kind == NODE_LIST;
-    for (const struct node *at = list ? node->first : node; at != NULL;
-         at = list ? at->next : NULL) {
+    if (!reader_wants_list(&file->reader, node, "a path, or a list of paths"))
+        return;
+    for (const struct node *at = node->first; at != NULL; at = at->next) {
         struct buf text cleanup(buf_deinit) = {0};
         if (!wants_text(file, at))
             continue;
@@ -312,13 +310,9 @@ static void read_parameters(struct config_reader *file, const struct node *map)
 {
     if (!reader_wants(&file->reader, map, NODE_MAP, "lines such as 'Stage: test'"))
         return;
-    for (const struct node *at = map->first; at != NULL; at = at->next) {
-        struct buf text cleanup(buf_deinit) = {0};
-        if (!reader_wants(&file->reader, at, NODE_SCALAR, "a single value"))
-            continue;
-        buf_printf(&text, "%s=%s", at->key, at->text);
-        option_append(&file->config->sources.parameters, (const char *)text.at, text.len);
-    }
+    for (const struct node *at = map->first; at != NULL; at = at->next)
+        if (reader_wants(&file->reader, at, NODE_SCALAR, "a single value"))
+            parameters_append(&file->config->sources.parameters, at->key, at->text);
 }
 
 /* A mistake in a key is told at the mapping, because the path of the key itself would quote it. */

@@ -165,6 +165,7 @@ json_t *config_to_scenario(const struct config *config, struct config_omission o
 /* ---- A scenario's text with changes ---- */
 
 struct writer {
+    struct arena *arena;
     struct buf *to;
     uint32_t line;
 };
@@ -192,6 +193,8 @@ static void write_node(struct writer *writer, const struct node *node, json_t *c
         put(writer, json_incref(changes), "");
         return;
     }
+    if (json_is_array(changes))
+        node_make_list(writer->arena, node);
     if (node->kind == NODE_SCALAR) {
         put(writer, node_is_null(node) ? json_null() : json_string(node->text), "");
         return;
@@ -303,10 +306,10 @@ static const struct node *parse(struct arena *arena, const struct buf *text)
     return good ? *documents : NULL;
 }
 
-static void rewrite(const struct node *root, json_t *changes, struct buf *text)
+static void rewrite(struct arena *arena, const struct node *root, json_t *changes, struct buf *text)
 {
     buf_reset(text);
-    write_node(&(struct writer){text, 1}, root, changes, 0);
+    write_node(&(struct writer){arena, text, 1}, root, changes, 0);
     buf_append_u8(text, '\n');
 }
 
@@ -325,7 +328,7 @@ bool config_expand_scenario(const char *file, bool with_notes, struct buf *text,
         add_maps(&reader, node_find(root, "homes"), changes);
     if (reader.errors > 0 || json_object_size(changes) == 0)
         return reader.errors == 0;
-    rewrite(root, changes, text);
+    rewrite(&arena, root, changes, text);
     return text->len <= SCENARIO_FILE_MAX ||
            text_fail(error, "%s: too large: with its maps, a scenario has at most %d bytes\n", file,
                      SCENARIO_FILE_MAX);
@@ -339,5 +342,5 @@ void config_add_sandbox(bool sandbox, const char *ports, struct buf *text)
         json_pack("{s:{s:o*, s:o*}}", "cluster", "sandbox", sandbox ? json_true() : NULL,
                   "allow_port", list_of(ports));
     if (root != NULL)
-        rewrite(root, changes, text);
+        rewrite(&arena, root, changes, text);
 }

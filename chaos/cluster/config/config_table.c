@@ -239,8 +239,7 @@ static bool set_store_name(struct config *config, const char *text, struct buf *
                      const char *: CONFIG_WORD, bool: CONFIG_BOOL, unsigned: CONFIG_ENUM,          \
                      uint16_t: CONFIG_U16, uint64_t: CONFIG_U64),                                  \
     .offset = offsetof(struct config, member)
-#define SWITCH(member) MEMBER(member), .choices = {"false", "true"},                               \
-    .refusal = "expected true or false, but this is '%.64s'"
+#define SWITCH(member) MEMBER(member), .refusal = "expected true or false, but this is '%.64s'"
 
 /* config_file.c has a reader for each key whose value is a list or a mapping. */
 const struct config_setting config_table[] = {
@@ -398,6 +397,11 @@ static bool read_value(const struct config_setting *setting, const char *text, u
         return *text != 0 || setting->refusal == NULL;
     if (setting->type == CONFIG_U16 || setting->type == CONFIG_U64)
         return text_parse_whole(text, setting->type == CONFIG_U16 ? UINT16_MAX : UINT64_MAX, ret);
+    if (setting->type == CONFIG_BOOL && setting->choices[0] == NULL) {
+        bool truth = false, good = value_bool(bytes_text(text), &truth);
+        *ret = truth;
+        return good;
+    }
     for (*ret = 0; *ret < CONFIG_CHOICES_MAX && setting->choices[*ret] != NULL; ++*ret)
         if (strcmp(text, setting->choices[*ret]) == 0)
             return true;

@@ -208,12 +208,55 @@ static void faults_are_in_order_and_named(void **state)
     scenario_deinit(&s);
 }
 
+static void a_single_value_stands_for_a_list(void **state)
+{
+    (void)state;
+    struct scenario s;
+    must_read(
+        "name: x\n"
+        "cluster: {regions: eu-west-1, sandbox: TRUE, allow_port: 5432, tables: t.yaml}\n"
+        "workload: {exec: a, tables: orders}\n"
+        "homes: {orders: {rules: eu-west-1, moves: {to: eu-west-1}}}\n"
+        "phases: {until: {writes: 1, regions: eu-west-1},\n"
+        "         faults: {do: api.error, region: eu-west-1, operations: PutItem, applied: True}}\n"
+        "expect: {converged: False}\n",
+        &s);
+    assert_true(s.cluster.sandbox && s.phases[0].faults[0].applied);
+    assert_int_equal(s.cluster.region_count + s.phase_count + s.phases[0].fault_count, 3);
+    assert_int_equal(s.phases[0].until.regions, 1);
+    assert_string_equal(s.cluster.allowed_ports.at[0], "5432");
+    assert_string_equal(s.cluster.tables.at[0], "t.yaml");
+    assert_string_equal(s.workload.tables.at[0], "orders");
+    assert_string_equal(s.phases[0].faults[0].operations.at[0], "PutItem");
+    assert_non_null(strstr(s.homes, "[\"eu-west-1\"]"));
+    scenario_deinit(&s);
+}
+
+static void an_argument_may_be_any_text(void **state)
+{
+    (void)state;
+    struct scenario s;
+    struct buf error;
+    must_read("{name: x, workload: {exec: [a, '', \"\\t\\r\\e\"]}, phases: {run: \"a\\tb\"}}", &s);
+    assert_string_equal(s.workload.exec[1], "");
+    assert_string_equal(s.workload.exec[2], "\t\r\033");
+    scenario_deinit(&s);
+    assert_false(read_text("{name: x, workload: {exec: ['', a]}, phases: {for: 1s}}", &s, &error));
+    assert_non_null(strstr(buf_text(&error), "workload.exec[0]"));
+    buf_deinit(&error);
+    scenario_deinit(&s);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(the_specification_s_example),   cmocka_unit_test(the_least_is_filled_up),
-        cmocka_unit_test(a_program_of_one_s_own),        cmocka_unit_test(limits_of_every_form),
+        cmocka_unit_test(the_specification_s_example),
+        cmocka_unit_test(the_least_is_filled_up),
+        cmocka_unit_test(a_program_of_one_s_own),
+        cmocka_unit_test(limits_of_every_form),
         cmocka_unit_test(faults_are_in_order_and_named),
+        cmocka_unit_test(a_single_value_stands_for_a_list),
+        cmocka_unit_test(an_argument_may_be_any_text),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -147,7 +147,7 @@ static void bad_files_are_refused_by_line_and_field(void **state)
         {"links:\n  - {from: us-east-1, to: eu-west-1,\n     delay_ms: soon}\n",
          {"delay_ms", ":3: "}},
         {"links:\n  - {to: eu-west-1}\n", {"from", ":2: "}},
-        {"regions: us-east-1\n", {"regions", ":1: "}},
+        {"regions: {us-east-1: 1}\n", {"regions", ":1: "}},
         {"regions: []\n", {"regions", ":1: "}},
         {"port: 70000\n", {"70000", ":1: port"}},
         {"regions: [us-east-1, us-east-1]\n", {"us-east-1", "twice"}},
@@ -158,7 +158,7 @@ static void bad_files_are_refused_by_line_and_field(void **state)
         {"control: 127.0.0.1\n", {"127.0.0.1", "IP:PORT"}},
         {"log_level: loud\n", {"loud", "expected debug, info, warn or error"}},
         {"seed: -4\n", {"-4", "whole number"}},
-        {"witness: us-east-2\n", {"witness", ":1: "}},
+        {"witness: {us-east-2: 1}\n", {"witness", ":1: "}},
         {"witness: [us-east-1]\n", {"us-east-1", "under regions and under witness"}},
         {"port: 1\nwitness: [us-east-2, us-east-2]\n", {":2: witness", "twice"}},
         {"witness: [moon-north-1]\n", {":1: witness", "moon-north-1"}},
@@ -323,12 +323,39 @@ static void an_account_is_a_text_or_a_list(void **state)
     config_deinit(&config);
 }
 
+static void yaml_spellings_and_single_values_are_taken(void **state)
+{
+    (void)state;
+    const char *const truths[] = {"false", "False", "FALSE", "true", "True", "TRUE"};
+    for (size_t i = 0; i < array_len(truths); i++) {
+        struct config config cleanup(config_deinit);
+        struct buf error cleanup(buf_deinit) = {0};
+        char *yaml cleanup(text_release) = text_new(
+            "{sandbox: True, realistic: %s, peer_tls: %s, only_regions: %s, restart_crashed: %s,"
+            " regions: eu-west-1, witness: us-west-2, allow_port: 5432, allow_host: db.test,"
+            " functions: 'f=http://127.0.0.1:1', kinesis: 'eu-west-1=http://127.0.0.1:2',"
+            " homes: {orders: {rules: eu-west-1}}, service: {exec: a, off: eu-west-1}}",
+            truths[i], truths[i], truths[i], truths[i]);
+        if (!load(yaml, &config, &error))
+            fail_msg("%s", buf_text(&error));
+        assert_int_equal(config.realistic + config.peer_tls + config.only_regions +
+                             config.restart_crashed,
+                         i < 3 ? 0 : 4);
+        assert_int_equal(config.region_count + config.witness_count + config.allowed_port_count, 3);
+        assert_int_equal(config.allowed_ports[0], 5432);
+        assert_string_equal(config.allowed_hosts, "db.test");
+        assert_int_equal(
+            json_array_size(json_object_get(json_object_get(config.homes, "orders"), "rules")), 1);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_whole_file_is_taken),
         cmocka_unit_test(aliases_units_and_empty_files_are_taken),
         cmocka_unit_test(what_is_left_out_keeps_its_default),
+        cmocka_unit_test(yaml_spellings_and_single_values_are_taken),
         cmocka_unit_test(witnesses_and_strong_tables),
         cmocka_unit_test(bad_files_are_refused_by_line_and_field),
         cmocka_unit_test(limits_are_kept_as_they_are),

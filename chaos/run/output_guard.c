@@ -5,6 +5,7 @@
 #include "chaos/run/output_guard.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
 #include <stdio.h>
@@ -28,7 +29,12 @@ static bool has_mark(const char *directory)
 static bool has_result(const char *directory)
 {
     char *path cleanup(text_release) = text_new("%s/result.json", directory);
-    json_t *result cleanup(json_release) = json_load_file(path, JSON_REJECT_DUPLICATES, NULL);
+    int fd = file_open_regular(path, O_RDONLY);
+    FILE *file = fd < 0 ? NULL : fdopen(fd, "r");
+    if (file == NULL)
+        return false;
+    json_t *result cleanup(json_release) = json_loadf(file, JSON_REJECT_DUPLICATES, NULL);
+    fclose(file);
     const json_t *run = json_object_get(result, "run");
     return json_is_integer(json_object_get(result, "version")) &&
            json_is_string(json_object_get(run, "tidemark"));

@@ -4,7 +4,9 @@
 #include "conflict/base/alloc.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <stdio.h>
+#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <unistd.h>
 
@@ -18,13 +20,40 @@ static bool close_file(FILE *file, bool good)
     return good;
 }
 
-bool file_read(const char *path, size_t len_max, struct buf *to)
+/* Takes the file, which may be NULL. */
+static bool read_file(FILE *file, size_t len_max, struct buf *to)
 {
-    FILE *file = fopen(path, "re");
     if (file == NULL)
         return false;
     to->len += fread(buf_reserve(to, len_max), 1, len_max, file);
     return close_file(file, ferror(file) == 0);
+}
+
+bool file_read(const char *path, size_t len_max, struct buf *to)
+{
+    return read_file(fopen(path, "re"), len_max, to);
+}
+
+int file_open_regular(const char *path, int flags)
+{
+    struct stat status;
+    int fd = open(path, flags | O_NONBLOCK | O_CLOEXEC, 0666);
+    if (fd < 0 || (fstat(fd, &status) == 0 && S_ISREG(status.st_mode)))
+        return fd;
+    close(fd);
+    errno = EINVAL;
+    return -1;
+}
+
+bool file_read_regular(const char *path, size_t len_max, struct buf *to)
+{
+    int fd = file_open_regular(path, O_RDONLY);
+    return fd >= 0 && read_file(fdopen(fd, "r"), len_max, to);
+}
+
+const char *file_error(void)
+{
+    return errno == EINVAL ? "it is not a regular file" : strerror(errno);
 }
 
 static bool write_file(const char *path, struct bytes text, bool durable)

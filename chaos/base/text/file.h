@@ -8,6 +8,13 @@
 
 /* Appends at most len_max bytes. */
 bool file_read(const char *path, size_t len_max, struct buf *to);
+/* Opens a regular file, with these flags of open. Use it for a file in a folder that somebody else
+ * has filled, where a FIFO or a device would hang the reader. Negative: see file_error. */
+int file_open_regular(const char *path, int flags);
+/* Like file_read, for such a file. */
+bool file_read_regular(const char *path, size_t len_max, struct buf *to);
+/* Says why one of these two has failed. */
+const char *file_error(void);
 bool file_write(const char *path, struct bytes text);
 /* A reader sees the old text or the new one, whole, also after a power cut. */
 bool file_replace(const char *path, const char *text);

@@ -4,7 +4,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "chaos/base/text/file.h"
@@ -15,13 +14,7 @@ enum { CHUNK = 1 << 16 };
 
 int ndjson_open(const char *path, int flags)
 {
-    struct stat status;
-    int fd = open(path, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0666);
-    if (fd < 0 || (fstat(fd, &status) == 0 && S_ISREG(status.st_mode)))
-        return fd;
-    close(fd);
-    errno = EINVAL;
-    return -1;
+    return file_open_regular(path, flags | O_NOFOLLOW);
 }
 
 const char *ndjson_read(int fd, bool (*take)(void *context, struct bytes line, bool ended),

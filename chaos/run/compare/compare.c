@@ -69,11 +69,13 @@ static bool add_drill(struct input *input, struct buf *error)
 {
     char *path cleanup(text_release) = text_new("%s/" COMPARISON_NAME, input->folder);
     struct buf text cleanup(buf_deinit) = {0};
-    if (!file_read(path, SUMMARY_BYTES_MAX, &text))
+    if (access(path, F_OK) != 0)
         return text_fail(error,
                          "%s holds no run: expected the folder of a finished drill or scenario, "
                          "such as runs/drill/TIME, or one that you gave to --out",
                          input->folder);
+    if (!file_read_regular(path, SUMMARY_BYTES_MAX, &text))
+        return text_fail(error, "%s: cannot be read: %s", path, file_error());
     json_t *summary cleanup(json_decrefp) = json_limit_parse(buf_view(&text), 0);
     const json_t *rows = json_object_get(summary, "rows");
     if (json_array_size(rows) == 0 || json_array_size(rows) > DRILL_ROWS_MAX)

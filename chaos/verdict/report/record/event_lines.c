@@ -693,7 +693,7 @@ bool event_line_read(struct saved_reader *reader, const char *type, json_t *line
     if (kind != ITEM && reader->items_left > 0)
         return text_fail(why, "fewer items than their scan says");
     if (strcmp(type, "end") == 0)
-        return saved_end_read(&reader->events, line, why);
+        return saved_end_read(&reader->events, reader->lines.began_ns, line, why);
     if (kind == array_len(kinds))
         return text_fail(
             why, "type: expected run, phase, fault, event, loss, table, sample, ledger, scan, "

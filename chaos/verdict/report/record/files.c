@@ -13,7 +13,7 @@
 #include <unistd.h>
 #include <zlib.h>
 
-#include "chaos/base/text/document.h"
+#include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/random.h"
 #include "chaos/verdict/report/record/intake.h"
@@ -246,9 +246,11 @@ static bool read_lines(const char *directory, const char *name, uint64_t total_m
     char *path cleanup(text_release) = text_new("%s/%s", directory, name);
     struct buf line cleanup(buf_deinit) = {0}, why cleanup(buf_deinit) = {0};
     uint64_t number = 1;
-    gzFile file = gzopen(path, "rbe");
-    if (file == NULL)
-        return text_fail(error, "%s: cannot be read: %s\n", path, strerror(errno));
+    int fd = file_open_regular(path, O_RDONLY);
+    if (fd < 0)
+        return text_fail(error, "%s: cannot be read: %s\n", path, file_error());
+    gzFile file = gzdopen(fd, "rb");
+    check(file != NULL);
     gzbuffer(file, CHUNK);
     while (next_line(file, total_max, &line, &why) && read(reader, buf_view(&line), &why))
         number++;
@@ -286,6 +288,19 @@ bool report_journal_copy(const struct evidence *evidence, const char *from, cons
     return put_in_place(opened && target_close(&target), directory, journal_name, error);
 }
 
+/* Whether the journal has writes, and none went to a table that the run lists. That gives away
+ * another run's journal, even if it is too old to name its run. */
+static bool has_only_foreign_writes(const struct evidence *evidence)
+{
+    const struct versions *versions = evidence->versions;
+    if (versions == NULL || evidence->table_count == 0)
+        return false;
+    for (uint32_t i = 1; i < versions->count; i++)
+        if (versions_final_state(versions, &versions->items[versions->at[i].item])->key_names[0])
+            return false;
+    return versions->count > 1;
+}
+
 bool report_read(const char *directory, struct scenario *ret_scenario, struct evidence *ret,
                  struct buf *error)
 {
@@ -294,8 +309,9 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ev
     struct saved_reader reader;
     scenario_init(ret_scenario);
     *ret = (struct evidence){0};
-    if (!document_read_file(path, SCENARIO_FILE_MAX + 1, &text, error) ||
-        !scenario_read(ret_scenario, path, buf_view(&text), error))
+    if (!file_read_regular(path, SCENARIO_FILE_MAX + 1, &text))
+        return text_fail(error, "%s: cannot be read: %s\n", path, file_error());
+    if (!scenario_read(ret_scenario, path, buf_view(&text), error))
         return false;
     evidence_init(ret, ret_scenario);
     ret->scenario_text = bytes_copy_text(&ret->arena, buf_view(&text));
@@ -314,6 +330,9 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ev
                     saved_final_state_end, &reader, error))
         return false;
     const struct saved_journal rows = saved_journal_of(ret);
-    return read_journal(ret_scenario, directory, rows, error) &&
-           (!intake_again(rows.intake) || read_journal(ret_scenario, directory, rows, error));
+    if (!read_journal(ret_scenario, directory, rows, error) ||
+        (intake_again(rows.intake) && !read_journal(ret_scenario, directory, rows, error)))
+        return false;
+    return !has_only_foreign_writes(ret) ||
+           text_fail(error, "%s: " SAVED_OF_ANOTHER_RUN "\n", journal);
 }

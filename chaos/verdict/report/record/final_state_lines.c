@@ -540,7 +540,7 @@ static bool dispatch(struct final_reading *reading)
 bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why)
 {
     if (strcmp(type, "end") == 0)
-        return saved_end_read(&reader->final, line, why);
+        return saved_end_read(&reader->final, reader->lines.began_ns, line, why);
     enum kind kind = LEDGER;
     while (kind < KIND_COUNT && strcmp(type, kinds[kind].type) != 0)
         kind++;

@@ -72,10 +72,13 @@ void saved_line_end(struct saved_sink *sink)
     sink->summed = sink->to.len;
 }
 
-static void file_end(struct saved_sink *sink, const char *key)
+static void file_end(struct saved_sink *sink, const char *key, uint64_t began_ns)
 {
-    buf_printf(&sink->to, "{\"%s\":\"end\",\"lines\":%" PRIu64 ",\"crc32c\":%" PRIu32 "}\n", key,
+    buf_printf(&sink->to,
+               "{\"%s\":\"end\",\"lines\":%" PRIu64 ",\"crc32c\":%" PRIu32 ",\"began_ns\":", key,
                sink->sum.lines, sink->sum.crc);
+    line_u64_write(began_ns, &sink->to);
+    buf_append_text(&sink->to, "}\n");
 }
 
 void saved_history_write(const struct evidence *evidence, struct saved_sink *sink)
@@ -99,21 +102,21 @@ void saved_history_write(const struct evidence *evidence, struct saved_sink *sin
         }
         saved_line_end(sink);
     }
-    file_end(sink, "kind");
+    file_end(sink, "kind", evidence->began_ns);
 }
 
 void saved_events_write(const struct evidence *evidence, struct saved_sink *sink)
 {
     file_begin(sink, evidence);
     event_lines_write(evidence, sink);
-    file_end(sink, "type");
+    file_end(sink, "type", evidence->began_ns);
 }
 
 void saved_final_state_write(const struct evidence *evidence, struct saved_sink *sink)
 {
     file_begin(sink, evidence);
     final_lines_write(evidence, sink);
-    file_end(sink, "type");
+    file_end(sink, "type", evidence->began_ns);
 }
 
 /* ---- Reading ---- */
@@ -143,9 +146,12 @@ static bool sum_line(struct saved_sum *sum, struct bytes text)
     return true;
 }
 
-bool saved_end_read(struct saved_sum *sum, json_t *line, struct buf *why)
+bool saved_end_read(struct saved_sum *sum, uint64_t began_ns, json_t *line, struct buf *why)
 {
-    uint64_t lines, crc;
+    uint64_t lines, crc, own_ns;
+    if (json_object_get(line, "began_ns") != NULL && /* releases up to 0.6.0 did not write it */
+        (!saved_take_number(line, "began_ns", UINT64_MAX, &own_ns) || own_ns != began_ns))
+        return text_fail(why, SAVED_OF_ANOTHER_RUN);
     if (!saved_take_number(line, "lines", UINT64_MAX, &lines) ||
         !saved_take_number(line, "crc32c", UINT32_MAX, &crc) || json_object_size(line) > 0)
         return text_fail(why, "expected an end record: the numbers lines and crc32c");
@@ -259,7 +265,7 @@ bool saved_history_read(struct saved_reader *reader, struct bytes text, struct b
     struct buf values cleanup(buf_deinit) = {0}; /* what realloc gives is aligned */
     json_t *line cleanup(json_decrefp) = parse(&reader->history, text, 0, why);
     if (take_end(line, "kind"))
-        return saved_end_read(&reader->history, line, why);
+        return saved_end_read(&reader->history, reader->lines.began_ns, line, why);
     bool listed = json_object_get(line, "list") != NULL;
     if (line == NULL || !read_list(line, &op, &values, why) ||
         !line_read(&reader->lines, op_fields, line, &op, why))
@@ -323,7 +329,7 @@ static bool end_pass(void *context)
 {
     struct saved_journal *journal = context;
     if (journal->sink != NULL)
-        file_end(steal(&journal->sink), "type");
+        file_end(steal(&journal->sink), "type", journal->began_ns);
     intake_end(journal->intake);
     if (journal->add_rows != NULL)
         journal->add_rows(journal->context);
@@ -345,7 +351,7 @@ bool saved_journal_read(struct saved_reader *reader, struct bytes text, struct b
     const struct journal_visitor visitor = {pass_row, pass_gap, .context = &reader->journal};
     json_t *line cleanup(json_decrefp) = parse(&reader->requests, text, JSON_ALLOW_NUL, why);
     if (take_end(line, "type"))
-        return saved_end_read(&reader->requests, line, why);
+        return saved_end_read(&reader->requests, reader->journal.began_ns, line, why);
     return line != NULL && journal_line_read(line, reader->journal.began_ns, &visitor, why) &&
            sum_line(&reader->requests, text);
 }
@@ -355,6 +361,6 @@ bool saved_journal_end(const struct saved_reader *reader, struct buf *why)
     if (reader->journal.intake != NULL)
         intake_end(reader->journal.intake);
     if (reader->requests.ended && reader->journal.sink != NULL)
-        file_end(reader->journal.sink, "type");
+        file_end(reader->journal.sink, "type", reader->journal.began_ns);
     return check_end(&reader->requests, why);
 }

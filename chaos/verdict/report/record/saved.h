@@ -5,8 +5,9 @@
 /* What a run is judged by, line by line: operations for history.ndjson.gz, and all else that the
  * evidence holds for events.ndjson, of which the first line is "run". The last line
  * of either is its end record: how many lines are above it, and their CRC-32C, so that a file that
- * was cut is not taken for a run that lost something. Reading what was written and writing it again
- * gives the same bytes. */
+ * was cut is not taken for a run that lost something. That record also has the run's `began_ns`, so
+ * that a file of another run is refused. Reading what was written and writing it again gives the
+ * same bytes. */
 
 #include <jansson.h>
 #include <stdbool.h>
@@ -16,6 +17,7 @@
 #include "chaos/verdict/report/record/lines.h"
 
 enum { SAVED_FORMAT = 2, SAVED_LINE_MAX = 32 << 20 };
+#define SAVED_OF_ANOTHER_RUN "the file belongs to another run than events.ndjson does"
 
 struct saved_sum { /* of the lines so far */
     uint64_t lines;
@@ -99,6 +101,6 @@ bool event_line_read(struct saved_reader *reader, const char *type, json_t *line
 void final_lines_write(const struct evidence *evidence, struct saved_sink *sink);
 bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
 /* The members of an end record. */
-bool saved_end_read(struct saved_sum *sum, json_t *line, struct buf *why);
+bool saved_end_read(struct saved_sum *sum, uint64_t began_ns, json_t *line, struct buf *why);
 
 #endif

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "chaos/base/os/program_output.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/run/run_internal.h"

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "chaos/base/os/program_output.h"
 #include "chaos/base/text/text.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/verdict/journal/writer.h"

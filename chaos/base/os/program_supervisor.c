@@ -21,7 +21,6 @@
 
 #include "chaos/base/os/network.h"
 #include "chaos/base/text/file.h"
-#include "chaos/base/text/text_output.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/bytes.h"
 #include "conflict/base/check.h"
@@ -31,8 +30,6 @@ enum {
     ORDER_KILL = 'k',
     ORDER_PAUSE = 'p',
     ORDER_RESUME = 'r',
-    TAIL_BYTES = 4096,
-    TAIL_LINES = 12,
     KILL_ROUNDS_MAX = 100, /* of a descendant that does not die, as one in the kernel may not */
     KILL_ROUND_MS = 50
 };
@@ -343,38 +340,4 @@ bool program_supervisor_reap(struct program_supervisor *supervisor, int flags, i
     supervisor->orders = -1;
     *ret_code = WIFSIGNALED(status) ? 128 + WTERMSIG(status) : WEXITSTATUS(status);
     return true;
-}
-
-/* ---- The end of the output ---- */
-
-static const char *last_lines(const char *text, size_t len)
-{
-    const char *at = text + len;
-    if (len > 0 && at[-1] == '\n')
-        at--;
-    for (int lines = 0; at > text; at--)
-        if (at[-1] == '\n' && ++lines == TAIL_LINES)
-            break;
-    return at;
-}
-
-void program_output_end(const char *path, off_t from, struct buf *to)
-{
-    char text[TAIL_BYTES];
-    int fd cleanup(file_close) = open(path, O_RDONLY | O_CLOEXEC);
-    off_t start = fd < 0 ? 0 : lseek(fd, 0, SEEK_END) - TAIL_BYTES;
-    ssize_t len = fd < 0 ? 0 : pread(fd, text, sizeof(text), start > from ? start : from);
-    const char *at = len > 0 ? last_lines(text, (size_t)len) : NULL;
-    if (at != NULL)
-        text_clean(bytes_make(at, (size_t)(text + len - at)), to);
-}
-
-void program_output_tail(const char *path, off_t from, struct buf *to)
-{
-    struct buf clean cleanup(buf_deinit) = {0};
-    program_output_end(path, from, &clean);
-    buf_append_text(&clean, clean.len == 0 ? "nothing" : "");
-    for (char *line, *lines = (char *)buf_text(&clean); (line = strsep(&lines, "\n")) != NULL;)
-        if (lines != NULL || *line != 0)
-            buf_printf(to, "  | %s\n", line);
 }

@@ -47,9 +47,4 @@ void program_supervisor_pause(const struct program_supervisor *supervisor, bool 
 /* False: it still runs. `flags` are those of waitpid. */
 bool program_supervisor_reap(struct program_supervisor *supervisor, int flags, int *ret_code);
 
-/* Appends the last lines that a file of output has from an offset on, as clean UTF-8. */
-void program_output_end(const char *path, off_t from, struct buf *to);
-/* The same, indented for a terminal. */
-void program_output_tail(const char *path, off_t from, struct buf *to);
-
 #endif

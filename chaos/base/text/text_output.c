@@ -65,7 +65,7 @@ void text_line(struct bytes text, size_t len_max, struct buf *to)
 {
     for (size_t from = to->len; text.len > 0 && to->len - from < len_max;) {
         uint32_t character = take_character(&text);
-        put_character(character < ' ' ? REPLACEMENT : character, to);
+        put_character(character == '\t' ? ' ' : character < ' ' ? REPLACEMENT : character, to);
     }
     if (text.len > 0)
         buf_append_text(to, "…");

@@ -19,7 +19,8 @@ void text_json(const char *text, struct buf *to);
 json_t *text_json_new(const char *text);
 /* What text_json_new makes of it, as a text. */
 void text_clean(struct bytes text, struct buf *to);
-/* The same on one line. After about len_max bytes it is cut, and ends with an ellipsis. */
+/* The same on one line, with spaces for tabs. After about len_max bytes it is cut, and ends with an
+ * ellipsis. */
 void text_line(struct bytes text, size_t len_max, struct buf *to);
 /* Appends the value with these flags of json_dumps, and releases it. */
 void text_json_take(json_t *json, size_t flags, struct buf *to);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/network.h"
+#include "chaos/base/os/program_output.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/stack/stacks_internal.h"

@@ -7,7 +7,7 @@
 #include <ctype.h>
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/program_supervisor.h"
+#include "chaos/base/os/program_output.h"
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
@@ -112,14 +112,25 @@ struct reason {
     const char *advice; /* of the first part that has one */
 };
 
+/* Appends the text with a capital, unless it begins with a name such as eu-west-1 or exec.log. */
+static void append_sentence(const char *text, struct buf *to)
+{
+    size_t start = to->len, letters = strspn(text, "abcdefghijklmnopqrstuvwxyz'");
+    buf_append_text(to, text);
+    if (letters > 0 && strchr(" ,:", text[letters]) != NULL)
+        to->at[start] = (uint8_t)toupper(to->at[start]);
+}
+
 static void add_part(struct reason *reason, const char *text, const char *advice)
 {
     if (text == NULL)
         return;
-    if (reason->text.len > 0 && reason->text.at[reason->text.len - 1] == '.')
-        buf_printf(&reason->text, " %c%s", toupper((uint8_t)*text), text + (*text != 0));
-    else
+    if (reason->text.len > 0 && reason->text.at[reason->text.len - 1] == '.') {
+        buf_append_u8(&reason->text, ' ');
+        append_sentence(text, &reason->text);
+    } else {
         buf_printf(&reason->text, "%s%s", reason->text.len > 0 ? "; " : "", text);
+    }
     reason->advice = reason->advice != NULL ? reason->advice : advice;
 }
 
@@ -237,9 +248,11 @@ static void find_reason(const struct outcome *outcome, const struct row_outage *
 
 static json_t *sentence_of(const char *text)
 {
-    size_t len = strlen(text);
-    return json_sprintf("%c%s%s", len > 0 ? toupper((uint8_t)*text) : ' ', text + (len > 0),
-                        len > 0 && text[len - 1] == '.' ? "" : ".");
+    struct buf sentence cleanup(buf_deinit) = {0};
+    append_sentence(text, &sentence);
+    if (sentence.len == 0 || sentence.at[sentence.len - 1] != '.')
+        buf_append_u8(&sentence, '.');
+    return text_json_new(buf_text(&sentence));
 }
 
 /* ---- The verdict ---- */

@@ -106,14 +106,12 @@ static int find(const struct lines *lines, const char *pattern, int from, int st
 
 static void put_line(const char *line, struct buf *to)
 {
-    struct buf spaced cleanup(buf_deinit) = {0};
-    for (line += strspn(line, " \t"); *line != 0; line++)
-        buf_append_u8(&spaced, *line == '\t' ? ' ' : (uint8_t)*line);
-    while (spaced.len > 0 && spaced.at[spaced.len - 1] == ' ')
-        spaced.len--;
-    if (spaced.len > 0 && to->len > 0)
+    struct bytes text = bytes_text(line + strspn(line, " \t"));
+    while (text.len > 0 && (text.at[text.len - 1] == ' ' || text.at[text.len - 1] == '\t'))
+        text.len--;
+    if (text.len > 0 && to->len > 0)
         buf_append_u8(to, '\n');
-    text_line(buf_view(&spaced), LINE_BYTES_MAX, to);
+    text_line(text, LINE_BYTES_MAX, to);
 }
 
 bool message_find_line(struct bytes output, const char *pattern, struct buf *to)

@@ -1,0 +1,84 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#include "chaos/base/os/program_output.h"
+
+#include <ctype.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "chaos/base/text/file.h"
+#include "chaos/base/text/text_output.h"
+#include "conflict/base/alloc.h"
+
+enum { READ_BYTES_MAX = 64 << 10, TRACE_LINES_KEPT = 2 };
+
+/* Whether the line is part of a stack trace. Go prints a function, and its file in the next line.
+ */
+static bool is_frame(const char *line, const char *rest)
+{
+    const char *text = line + strspn(line, " \t");
+    if (text > line && (strncmp(text, "at ", 3) == 0 || strncmp(text, "from ", 5) == 0))
+        return true;
+    return (*line == '#' && isdigit((uint8_t)line[1])) || strncmp(line, "\t/", 2) == 0 ||
+           (rest != NULL && strncmp(rest, "\t/", 2) == 0);
+}
+
+/* Cuts the text into lines, and copies them without the later lines of each stack trace. */
+static void shorten_traces(char *text, struct buf *to)
+{
+    uint32_t frames = 0;
+    for (char *line; (line = strsep(&text, "\n")) != NULL;) {
+        bool frame = is_frame(line, text);
+        frames = frame ? frames + 1 : 0;
+        if (frames <= TRACE_LINES_KEPT)
+            buf_printf(to, "%s%s", line, text != NULL ? "\n" : "");
+        else if (frames == TRACE_LINES_KEPT + 1)
+            buf_append_text(to, "\t...\n");
+    }
+}
+
+static struct bytes last_lines(struct bytes text, int count)
+{
+    const uint8_t *end = text.at + text.len, *at = end;
+    if (text.len > 0 && at[-1] == '\n')
+        at--;
+    for (; at > text.at && end - at < PROGRAM_OUTPUT_BYTES_MAX; at--)
+        if (at[-1] == '\n' && --count == 0)
+            break;
+    return bytes_make(at, (size_t)(end - at));
+}
+
+void program_output_shorten(struct bytes output, struct buf *to)
+{
+    struct buf clean cleanup(buf_deinit) = {0}, shorter cleanup(buf_deinit) = {0};
+    if (output.len == 0)
+        return;
+    struct bytes last = last_lines(output, PROGRAM_OUTPUT_LINES);
+    if (last.len < output.len) {
+        text_clean(output, &clean);
+        shorten_traces((char *)buf_text(&clean), &shorter);
+        last = last_lines(buf_view(&shorter), PROGRAM_OUTPUT_LINES);
+    }
+    text_clean(last, to); /* the limit may have cut a character */
+}
+
+void program_output_end(const char *path, off_t from, struct buf *to)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    int fd cleanup(file_close) = file_open_regular(path, O_RDONLY);
+    if (fd < 0)
+        return;
+    off_t start = lseek(fd, 0, SEEK_END) - READ_BYTES_MAX;
+    ssize_t len =
+        pread(fd, buf_reserve(&text, READ_BYTES_MAX), READ_BYTES_MAX, start > from ? start : from);
+    program_output_shorten(bytes_make(text.at, len > 0 ? (size_t)len : 0), to);
+}
+
+void program_output_tail(const char *path, off_t from, struct buf *to)
+{
+    struct buf clean cleanup(buf_deinit) = {0};
+    program_output_end(path, from, &clean);
+    buf_append_text(&clean, clean.len == 0 ? "nothing" : "");
+    for (char *line, *lines = (char *)buf_text(&clean); (line = strsep(&lines, "\n")) != NULL;)
+        if (lines != NULL || *line != 0)
+            buf_printf(to, "  | %s\n", line);
+}

@@ -124,6 +124,8 @@ live_test(harness/stacks asan)
 live_test(verdicts/item features asan RUN verdicts/item Command)
 live_test(verdicts/item_console asan RUN verdicts/item Console)
 live_test(verdicts/seeded_losses asan)
+live_test(verdicts/cut_runs features asan RUN verdicts/cut_runs Damaged Live)
+live_test(verdicts/cut_runs_saved features release RUN verdicts/cut_runs Saved)
 foreach(name clients/libraries dynamodb/door_crowds dynamodb/ranges dynamodb/read_delay faults/request_regions
         harness/console_charts harness/console_users
         harness/openapi_answers harness/table_files replication/conflict_ledger

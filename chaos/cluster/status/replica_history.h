@@ -177,6 +177,9 @@ uint64_t replica_history_count_lost(const struct replica_history *replicas, uint
  * index and its listed items in later calls. */
 void replica_history_conclude(const struct replica_history *replicas, uint64_t living,
                               struct evidence *evidence);
+/* Lists every table as unjudged, for a run that ends without reading them. */
+void replica_history_list_unjudged(const struct replica_history *replicas,
+                                   struct evidence *evidence);
 /* Whether the table is counted, and this loss has just taken its only replica. */
 bool replica_history_was_alone(const struct replica_table *table, const struct evidence_loss *loss);
 /* Likewise if its other replicas were lost before. `loss` is one of evidence->disk_losses. */

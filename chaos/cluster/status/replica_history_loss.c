@@ -320,6 +320,14 @@ static void note_unjudged(const struct replica_table *table, struct evidence *ev
         to->final.key_names[i] = bytes_copy_text(&evidence->arena, bytes_text(table->key[i]));
 }
 
+void replica_history_list_unjudged(const struct replica_history *replicas,
+                                   struct evidence *evidence)
+{
+    evidence->unjudged.table_count = 0;
+    for (const struct replica_table *table = replicas->tables; table; table = table->hh.next)
+        note_unjudged(table, evidence);
+}
+
 void replica_history_conclude(const struct replica_history *replicas, uint64_t living,
                               struct evidence *evidence)
 {

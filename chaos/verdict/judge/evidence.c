@@ -143,6 +143,19 @@ struct evidence_sample *evidence_sample(struct evidence *evidence, uint64_t at_n
     return sample;
 }
 
+uint64_t evidence_cut_ns(const struct evidence *evidence)
+{
+    if (evidence->harness == NULL || evidence->phase_count == 0)
+        return 0;
+    uint64_t end_ns = evidence->phases[evidence->phase_count - 1].to_ns;
+    for (uint32_t i = 0; i < evidence->event_count && end_ns != 0; i++) {
+        const struct evidence_event *event = &evidence->events[i];
+        if (event->at_ns > end_ns && strcmp(event->kind, "stop") == 0)
+            return 0; /* the run failed after its phases */
+    }
+    return end_ns != 0 ? end_ns : evidence->ended_ns;
+}
+
 bool evidence_fell_short(const struct evidence *evidence)
 {
     return (double)evidence->begun_per_s < 0.9 * (double)evidence->asked_per_s;

@@ -159,7 +159,7 @@ struct evidence_table {
 };
 
 /* A program may wait for a table that workload.tables leaves out. So its failover time is measured
- * a second time, with all tables. */
+ * a second time, with all tables. A run that fails before it reads its tables lists all here. */
 struct evidence_unjudged {
     struct evidence_table *tables; /* only their ids, names, key names and `keyless` */
     uint32_t table_count, table_cap;
@@ -349,6 +349,8 @@ const char *evidence_text(struct evidence *evidence, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 void evidence_event(struct evidence *evidence, uint64_t at_ns, uint8_t region, const char *kind,
                     const char *format, ...) __attribute__((format(printf, 5, 6)));
+/* When a failure or an interruption ended the phases early; 0: none did. */
+uint64_t evidence_cut_ns(const struct evidence *evidence);
 /* Whether clients began clearly less than the scenario asked for. */
 bool evidence_fell_short(const struct evidence *evidence);
 /* A new one, zeroed; it does not move. NULL: there are SCENARIO_FAULTS_MAX. */

@@ -53,6 +53,9 @@ static const struct {
     uint64_t keep_least; /* beside ONLY_GROW */
     uint64_t bounded;    /* they grow by no more than the gap's count */
 } effects[GAP_KIND_COUNT] = {
+    [GAP_CUT_SHORT] = {.intact = (ONLY_GROW & ~ONLY(LAG)) | AT_RISK,
+                       .keep_least = ONLY(FAILOVER) | ONLY(ERROR_SPAN) | ONLY(USER_OUTAGE)},
+    [GAP_KEYS_UNSAVED] = {.intact = ALL_BUT(WAITS | ONLY(FAILED_OVER))},
     [GAP_JOURNAL] = {.intact = NOT_OF_JOURNAL},
     [GAP_FORGOTTEN] = {.keep_least = WAITS | ONLY(USER_OUTAGE)},
     [GAP_FAILURE_KEYLESS] = {.intact = ALL_BUT(WAITS | TRAFFIC)},

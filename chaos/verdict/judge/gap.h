@@ -11,6 +11,8 @@
 #include "conflict/base/array.h"
 
 enum gap_kind {
+    GAP_CUT_SHORT,       /* a failure of the run stopped the load before the phases were over */
+    GAP_KEYS_UNSAVED,    /* an earlier release saved such a run without its tables' key names */
     GAP_JOURNAL,         /* rows are missing, or were too many to judge */
     GAP_FORGOTTEN,       /* the cluster no longer remembers the start of the span */
     GAP_FAILURE_KEYLESS, /* a failed write lacks its keys, so its retry cannot be found */

@@ -105,6 +105,17 @@ static void add_routing(struct outcome *outcome)
     add_if(ambiguous, outcome, (struct gap){.kind = GAP_CLOCK_SET_BACK});
 }
 
+/* A program that has crashed would have sent nothing more in a whole run. */
+static void add_failure(struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    bool unlisted = evidence->table_count + evidence->unjudged.table_count == 0;
+    add_if(evidence_cut_ns(evidence) != 0 && evidence->crashed_ns == 0, outcome,
+           (struct gap){.kind = GAP_CUT_SHORT});
+    add_if(evidence->harness != NULL && unlisted && evidence->tally.promised > 0, outcome,
+           (struct gap){.kind = GAP_KEYS_UNSAVED});
+}
+
 void judge_gaps(struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
@@ -113,6 +124,7 @@ void judge_gaps(struct outcome *outcome)
     outcome->gaps.count = 0;
     for (uint32_t i = 0; i < evidence->gaps.count; i++)
         gaps_add(&outcome->gaps, &outcome->arena, evidence->gaps.at[i]);
+    add_failure(outcome);
     add_if(tally->has_gap, outcome, (struct gap){GAP_JOURNAL, .count = tally->missing});
     add_if(tally->keyless_failure, outcome, (struct gap){.kind = GAP_FAILURE_KEYLESS});
     add_if(tally->unread > 0, outcome, (struct gap){GAP_BODIES_UNREAD, .count = tally->unread});

@@ -149,6 +149,17 @@ static enum outcome_exit verdict_of(const struct outcome *outcome)
                   judge_is_empty(outcome) ? OUTCOME_UNKNOWN : OUTCOME_PASS);
 }
 
+/* Widens the figure of a run that was cut short to what the whole run might have shown. The skipped
+ * phases could have raised any number, and made anything that is true false. */
+static struct range widen_to_whole_run(enum scenario_metric metric, struct range range)
+{
+    if (scenario_metric_info(metric)->unit == METRIC_UNIT_BOOL)
+        return range.most == 0 ? range : range_unknown(RANGE_CUT_SHORT);
+    if (!range.measured || isinf(range.most) || metric == METRIC_EXIT_CODE)
+        return range;
+    return range_between(range.least, INFINITY, RANGE_CUT_SHORT);
+}
+
 void judge_thresholds(struct outcome *outcome)
 {
     const struct scenario_expects *thresholds = &outcome->scenario->expect;
@@ -158,6 +169,8 @@ void judge_thresholds(struct outcome *outcome)
         struct outcome_expect *found = &outcome->expects[i];
         found->expect = &thresholds->at[i];
         found->range = measure_expect(outcome, found->expect);
+        if (evidence_cut_ns(outcome->evidence) != 0)
+            found->range = widen_to_whole_run(found->expect->metric, found->range);
         found->result = range_compare(found->range, found->expect);
     }
     outcome->exit = verdict_of(outcome);

@@ -301,6 +301,10 @@ struct range measure_of_lost_updates(const struct outcome *outcome)
         return range_unknown(RANGE_NOTHING_TO_MEASURE);
     if (outcome_is_program(outcome))
         return missing_outside_rpo(outcome, COUNT_UNJUDGED_LWW);
+    /* Only the last look tells an overwritten write from one that a lost Region took with it. */
+    if (outcome->evidence->harness != NULL && outcome->evidence->scan_count == 0 &&
+        measure_lost(outcome) != 0)
+        return range_unknown(RANGE_LOSSES_UNCOUNTED);
     if (measure_check(outcome, CHECKER_CHAIN) != NULL)
         return with_doubtful(outcome, outcome->forks.count, CHECKER_CHAIN, COUNT_UNJUDGED);
     if (outcome->forks.count > 0)

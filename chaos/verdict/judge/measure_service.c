@@ -88,6 +88,11 @@ static bool is_timed_by_door(const struct outcome *outcome)
     return measure_can_time(outcome) && !outcome_has_service(outcome);
 }
 
+static bool is_cut_short(const struct outcome *outcome)
+{
+    return gaps_find(&outcome->gaps, GAP_CUT_SHORT) != NULL;
+}
+
 /* Also gives each of outcome->tables its waits. The history may number the names differently. */
 static void measure_failover(struct outcome *outcome, const struct history *history,
                              uint64_t until_ns, struct failover_figures *ret)
@@ -104,6 +109,7 @@ static void measure_failover(struct outcome *outcome, const struct history *hist
     options.faults = faults;
     options.until_ns = outcome->evidence->later_ns > 0 ? outcome->evidence->ended_ns : 0;
     options.since_ns = outcome->evidence->recent ? outcome->evidence->began_ns : 0;
+    options.cut_ns = is_cut_short(outcome) ? evidence_cut_ns(outcome->evidence) : 0;
     options.incidents = &outcome->evidence->incidents;
     options.judged_until_ns = until_ns;
     options.ran_to_the_end = !outcome->evidence->unscripted;
@@ -197,11 +203,12 @@ void measure_service(struct outcome *outcome)
     struct rto_fault *faults cleanup(array_free) =
         list_faults(outcome, &outcome->history, rto.to_ns, &rto.fault_count);
     rto.faults = faults;
-    rto_measure(&outcome->history, &rto, &outcome->rto);
+    if (!is_cut_short(outcome))
+        rto_measure(&outcome->history, &rto, &outcome->rto);
     measure_failover(outcome, &outcome->history, rto.to_ns, &outcome->failover);
     if (evidence->unjudged.history.count > 0)
         widen_by_unjudged(outcome, rto.to_ns);
-    if (begins_in_a_wait(evidence)) {
+    if (begins_in_a_wait(evidence) || is_cut_short(outcome)) {
         leave_open(&outcome->failover.time.most);
         leave_open(&outcome->failover.standstill.most);
         for (uint32_t i = 0; i < outcome->table_count; i++)

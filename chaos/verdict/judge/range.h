@@ -15,6 +15,7 @@
 enum range_reason {
     RANGE_NOTHING_TO_MEASURE,
     RANGE_GAP, /* see range.gap */
+    RANGE_CUT_SHORT,
     RANGE_NOT_OF_WORKLOAD,
     RANGE_PARTLY_MEASURED,
     RANGE_LOSSES_UNCOUNTED,

@@ -27,6 +27,9 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
 {
     const struct outcome *outcome = summary->outcome;
     switch (gap->kind) {
+    case GAP_CUT_SHORT:
+    case GAP_KEYS_UNSAVED:
+        return note_add(summary, NOTE_BROKE_OFF);
     case GAP_JOURNAL:
     case GAP_FAILURE_KEYLESS:
         return explain_journal(summary, &outcome->evidence->tally, gap->text);
@@ -326,7 +329,11 @@ static json_t *explain_reason(struct summary *summary, enum scenario_metric metr
 
 json_t *summary_explain_missing(struct summary *summary)
 {
-    return explain_reason(summary, METRIC_MISSING, measure(summary->outcome, METRIC_MISSING).why);
+    const struct range range = measure(summary->outcome, METRIC_MISSING);
+    if (summary->outcome->evidence->harness != NULL && !range.measured &&
+        !lacks_writes(summary->outcome))
+        return note_add(summary, NOTE_BROKE_OFF);
+    return explain_reason(summary, METRIC_MISSING, range.why);
 }
 
 void summary_explain(struct summary *summary, const struct scenario_expect *ask)
@@ -334,7 +341,9 @@ void summary_explain(struct summary *summary, const struct scenario_expect *ask)
     const struct outcome *outcome = summary->outcome;
     const struct range range = measure_expect(outcome, ask);
     summary->about = scenario_metric_name(ask->metric);
-    if (outcome->evidence->harness != NULL && !range.measured)
+    bool cut_short = evidence_cut_ns(outcome->evidence) != 0 &&
+                     (!isinf(range.most) || gaps_find(&outcome->gaps, GAP_CUT_SHORT) != NULL);
+    if (cut_short || (outcome->evidence->harness != NULL && !range.measured))
         note_add(summary, NOTE_BROKE_OFF);
     else if (range.why == RANGE_USERS)
         explain_users(summary, measure_user_doubt(outcome));

@@ -134,6 +134,8 @@ static void complete(const struct survey *survey, struct failover_wait *wait)
     wait->ended_by_repair = is_ended_by_repair(survey, wait);
     if (wait->ns == 0)
         wait->ns = numbers_since(wait->from.at_ns, wait->to.at_ns);
+    if (survey->options->cut_ns != 0 && wait->ns < RTO_UNKNOWN)
+        wait->ns = numbers_since(numbers_since(survey->options->cut_ns, wait->to.at_ns), wait->ns);
 }
 
 void survey_note_for_table(const struct survey *survey, uint16_t table, struct failover_wait wait)
@@ -338,6 +340,8 @@ void failover_measure(const struct history *history, const struct failover_optio
         if (failover_is_write(op))
             time_write(&survey, op);
     }
+    if (options->cut_ns != 0)
+        numbers_lower(&last_bad_ns, options->cut_ns);
     ret->error_span_ns = numbers_since(first_bad_ns, last_bad_ns);
     survey.calm_until_ns = first_bad_ns;
     if (options->fault_count > 0)

@@ -42,6 +42,7 @@ struct failover_options {
     uint32_t table_count;
     uint64_t until_ns; /* of --until: the history has later writes as evidence. Else 0 */
     uint64_t since_ns; /* of --since; else 0 */
+    uint64_t cut_ns;   /* the run was cut short then, so no lower bound may rest on later times */
     const struct incidents *incidents; /* for the times at which connects failed; may be NULL */
     uint64_t judged_until_ns;          /* later incidents do not count */
     bool ran_to_the_end; /* the program, until then. Else it ended with its last request */
@@ -74,9 +75,9 @@ enum failover_doubt {
     FAILOVER_OF_PARTNER,  /* of one table: another table of its transaction waited */
     FAILOVER_NO_WRITE,    /* none has followed the beginning of wait 3 */
     FAILOVER_WAITING,     /* a client still waits for its answer */
-    FAILOVER_ENDS_LATER,  /* it may go on after until_ns */
+    FAILOVER_ENDS_LATER,  /* it may go on after until_ns or cut_ns */
     FAILOVER_OF_NO_TABLE, /* of one table: the program waited, and not for a written table */
-    FAILOVER_CUT_OFF,     /* the wait may be older than the history; the judge finds that */
+    FAILOVER_CUT_OFF,     /* the history may lack an end of the wait; the judge finds that */
     FAILOVER_UNJUDGED     /* a table outside workload.tables waited; likewise */
 };
 

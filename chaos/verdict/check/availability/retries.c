@@ -197,9 +197,10 @@ static void follow(const struct survey *survey, struct item_requests tries, cons
         if (history_is_good(op) || history_is_mistake(op))
             continue;
         uint32_t next = sequel->in_call != 0 ? sequel->in_call : find_next(tries, i);
-        enum retry retry = next == tries.count
-                               ? NO_RETRY
-                               : judge_retry(op, tries.at[next].op, rewritten[op->table]);
+        /* The rest of a run that was cut short might have rewritten any table. */
+        bool may_be_rewritten = rewritten[op->table] || survey->options->cut_ns != 0;
+        enum retry retry =
+            next == tries.count ? NO_RETRY : judge_retry(op, tries.at[next].op, may_be_rewritten);
         if (retry == NO_RETRY) {
             survey_note_unretried(survey, op);
             continue;

@@ -162,7 +162,7 @@ static void note_standstill(const struct sweep *sweep, const struct lane *lane,
         most.doubt = kind == FAILOVER_OF_PROGRAM ? FAILOVER_NO_WRITE
                      : lane->waiting             ? FAILOVER_WAITING
                                                  : FAILOVER_SURE;
-        if (survey->options->until_ns != 0)
+        if (survey->options->until_ns != 0 || survey->options->cut_ns != 0)
             most.doubt = FAILOVER_ENDS_LATER;
         most.ns = most.doubt == FAILOVER_SURE ? RTO_NEVER : RTO_UNKNOWN;
     }

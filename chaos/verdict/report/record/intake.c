@@ -150,6 +150,9 @@ static void start(struct intake *intake)
     versions->began_ms = (uint64_t)fmax(0, (double)evidence->began_wall_ms +
                                                offsets.least_ns / 1e6 - CLOCK_SLACK_MS);
     add_tables(versions, evidence->tables, evidence->table_count);
+    for (uint32_t i = 0; i < evidence->unjudged.table_count; i++) /* of a run that failed */
+        if (journal_tally_counts(&evidence->tally, bytes_text(evidence->unjudged.tables[i].name)))
+            add_tables(versions, &evidence->unjudged.tables[i], 1);
     evidence->history.versions = evidence->versions = versions;
     intake->builder = (struct journal_history){
         .history = &evidence->history,

@@ -21,6 +21,13 @@
 static const struct {
     const char *note, *at_least_1, *unknown, *from_1_to_4;
 } expected[GAP_KIND_COUNT] = {
+    [GAP_CUT_SHORT] = {.note = "broke_off",
+                       " failover error_span user_outage lag ",
+                       RATES OF_READS
+                       " item_failover unretried rto first_success unavailable catch_up converged "
+                       "converge takeover failback exit_code survived user_error_rate routed "
+                       "failed_over "},
+    [GAP_KEYS_UNSAVED] = {.note = "broke_off", .unknown = WAITS " failed_over "},
     [GAP_JOURNAL] = {.note = "journal_gap",
                      LOSSES FINDINGS OF_REQUESTS " writes stale_reads ",
                      WAITS RATES OF_READS " failed_over "},

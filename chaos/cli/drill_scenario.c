@@ -220,7 +220,7 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
     put("\n  ],\n  \"expect\": ", thresholds_of(plan, outage), to);
     put(",\n  \"check\": ", json_string(plan->check), to);
     put(",\n  \"check_timeout\": ", json_string(plan->check_timeout), to);
-    if (plan->outages != NULL && wall_s > WALL_DEFAULT_S)
+    if (wall_s > WALL_DEFAULT_S)
         buf_printf(to, ",\n  \"budgets\": {\"wall\": \"%" PRIu64 "s\"}", wall_s);
     buf_append_text(to, "\n}\n");
 }

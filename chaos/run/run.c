@@ -18,6 +18,7 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/cluster/door/door_degrade.h"
 #include "chaos/cluster/render/render_notes.h"
 #include "chaos/cluster/sandbox/sandbox.h"
@@ -75,8 +76,10 @@ static void on_signal(void *context, int number)
     if (run->failed || run->engine.failed) { /* the second: at once */
         if (run->stage != STAGE_END)
             stage_enter(run, STAGE_END);
-        recount_stop(run->recount);
-        cluster_stop(&run->cluster);
+        if (run->entered)
+            cluster_stop(&run->cluster); /* they are stopping already, so this kills them */
+        else
+            stage_tick(run); /* closes the evidence now: the loop may end before its next tick */
         return;
     }
     progress_stage(run, "stopping: everything is healed first; again to stop at once");
@@ -421,6 +424,21 @@ static bool begin(struct run *run, struct buf *error)
     return run->stores != NULL || run_start_cluster(run, error);
 }
 
+/* Only warns, because a user may mean to stop the run by hand. A program's end ends the last phase.
+ */
+static void warn_of_budget(const struct run *run)
+{
+    const struct scenario *scenario = run->scenario;
+    uint64_t length_ns = 0;
+    for (uint32_t i = 0; i + run_has_program(run) < scenario->phase_count; i++)
+        length_ns += scenario->phases[i].for_ns;
+    if (length_ns > scenario->budgets.wall_ns)
+        fprintf(stderr,
+                "tidemark: note: the phases take %s, but the run fails after %s: raise "
+                "`budgets.wall`\n",
+                text_duration(length_ns).text, text_duration(scenario->budgets.wall_ns).text);
+}
+
 static void live(struct run *run)
 {
     struct buf error cleanup(buf_deinit) = {0};
@@ -465,6 +483,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
         !output_open(&run->output, options->home, options->directory, &error)) {
         terminal_print_lines(buf_view(&error));
     } else {
+        warn_of_budget(run);
         step_remove_logs(run);
         user_check_remove_log(run);
         live(run);

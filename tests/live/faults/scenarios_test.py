@@ -4,6 +4,7 @@
 left behind after SIGINT and after kill -9, a program of the user's as workload, and that a run judged
 again from its files is judged the same."""
 
+import bisect
 import gzip
 import glob
 import json
@@ -16,9 +17,11 @@ import sys
 import tempfile
 import unittest
 import xml.etree.ElementTree
+from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, ROOT, TIDEMARK, children_of, is_running, main, wait_until
+from lib.drill import json_lines
 
 PASS, WRONG, HARNESS, UNKNOWN, SLOW = range(5)
 WORDS = "pass", "wrong", "harness error", "unknown", "too slow"
@@ -375,6 +378,28 @@ class Chaos(unittest.TestCase):
         fault = self.result()["faults"][0]
         self.assertTrue(fault["effective"], fault)
         self.assertFalse(os.path.exists(self.path("out", "data")))
+
+    def test_each_heal_ends_the_earlier_faults_and_no_later_one(self):
+        """The restart keeps the first heal under way, until the second begins. A step waits for its phase's heal,
+        but not for the end of that phase's own faults."""
+        kill = {"do": "process.kill", "region": "us-east-1", "id": "kill"}
+        cut = {"do": "link.cut", "from": "eu-west-1", "to": "ap-northeast-1", "id": "cut"}
+        phases = [{"for": "200ms", "faults": {"do": "process.restart", "region": "eu-west-1", "down": "2s"}},
+                  {"for": "500ms", "do": "heal-all", "faults": kill},
+                  {"do": "heal-all", "run": "true"},
+                  {"for": "500ms", "do": "heal-all", "faults": [cut, {**kill, "id": "again"}], "run": "true"},
+                  {"for": "300ms", "do": "heal-all"}]
+        self.chaos("run", self.write(json.dumps(
+            {"name": "quick", "cluster": {"durability": "os"}, "phases": phases,
+             "workload": {"kind": "lww-conflict", "rate": "50/s"}})), "--out", "out", "--quiet")
+        events = json_lines(Path(self.path("out", "events.ndjson")))
+        starts = [line["from_ns"] for line in events if line["type"] == "phase"]
+        ends = {line["id"]: line["to_ns"] for line in events if line["type"] == "fault"}
+        self.assertEqual([bisect.bisect(starts, ends[name]) - 1 for name in ("kill", "cut", "again")], [2, 4, 4])
+
+    def test_phases_that_outlast_the_budget_get_a_note_at_once(self):
+        text = "{name: quick, phases: {for: 1h}, budgets: {wall: 1s}}"
+        self.assertIn("`budgets.wall`", self.chaos("run", self.write(text), "--out", "out", "--quiet", code=HARNESS)[1])
 
     def test_interrupted_twice(self):
         process, children = self.begin_long(workload=DEAF, before=["nohup"])

@@ -9,6 +9,7 @@ import shutil
 import signal
 import subprocess
 import sys
+import tarfile
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +22,7 @@ from harness import screenshots
 from lib import notes
 from lib.browser import MISSING, Browser
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drawn_runs import save
 from lib.drill import json_lines
 from lib.openapi_check import OpenApiCheck
 from lib.refusals import expect_refusal
@@ -118,6 +120,28 @@ class Options(Case):
         self.assertEqual(scenario["expect"], {"failed_over": True, "survived": True})
         self.assertEqual(scenario["phases"][0]["until"], {"writes": 1, "regions": [EUROPE], "timeout": "60s"})
         self.assertEqual(scenario["phases"][2]["for"], "20s")
+
+    def test_the_budget_covers_a_long_outage_in_both_forms(self):
+        single = json.loads(self.tidemark(0, "drill", "--cluster", "homes.yaml", "--lose", USA, "--for", "11m",
+                                          "--print", "--", "true").stdout)
+        for scenario in single, *self.printed("--tables", "tables.yaml", "--for", "11m").values():
+            self.assertGreater(int(scenario["budgets"]["wall"].removesuffix("s")), 11 * 60 + 5 + 15 + 60)
+
+    def test_any_argument_reaches_the_program_and_its_error_is_shown(self):
+        words = ["", "a\tb", "\r\x1b[31m"]
+        program = "import json, sys; print(json.dumps(sys.argv[1:])); sys.exit('a\\tb' + '\\n\\tfrom a.rb:1' * 40)"
+        row, = self.drill(2, "crash", *SHORT, "--", sys.executable, "-c", program, *words).values()
+        self.assertEqual(row["output"][:3], [json.dumps(words), "a b", " from a.rb:1"])
+        self.assertNotIn("\x1b", self.done.stdout + self.done.stderr)
+
+    def test_a_reason_keeps_the_name_that_it_begins_with(self):
+        with tarfile.open(Path(ROOT, "tests/fixtures/runs-0.6.0/kill.tar.xz")) as archive:
+            archive.extractall(self.folder)
+        first, *events, _ = json_lines(self.folder / "run/events.ndjson")
+        for error, reason in (f"{EUROPE} ended", f"{EUROPE} ended."), ("it ended", "It ended."):
+            save(self.folder / "run/events.ndjson", [{**first, "harness": error}, *events])
+            rows = json.loads(self.tidemark(0, "compare", "run", "run", "--json").stdout)["rows"]
+            self.assertEqual(rows[0]["reason"], reason)
 
     def test_released_abbreviations_and_refusals(self):
         single = ["drill", "--homes", "homes.yaml", "--lose", USA, "--for", "1s"]

@@ -203,8 +203,9 @@ class Ledger(unittest.TestCase):
 
     def test_the_command_lists_the_lines_of_the_run(self):
         self.assertEqual(self.ledger["listed"].encode().splitlines(keepends=True)[:-1], self.ran.lines()[:-1])
-        end = json.loads(self.ledger["listed"].splitlines()[-1])
-        self.assertEqual(end, {**json.loads(self.ran.lines()[-1]), "began_ms": end["began_ms"]})
+        listed, saved = json.loads(self.ledger["listed"].splitlines()[-1]), json.loads(self.ran.lines()[-1])
+        del listed["began_ms"], saved["began_ns"]
+        self.assertEqual(listed, saved)
 
     def test_recheck(self):
         self.assertEqual(self.ran.chaos("recheck", "out", "--out", "again"), self.ran.verdict)

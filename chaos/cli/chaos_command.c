@@ -76,7 +76,8 @@ static void take_parameter(void *arguments, char *text, struct argp_state *state
 {
     struct import_options *import = &((struct arguments *)arguments)->import;
     const char *equals = strchr(text, '=');
-    if (parameters_file(text) == NULL && (equals == NULL || equals == text))
+    if (parameters_file(text) == NULL && strpbrk(text, "[{") == NULL &&
+        (equals == NULL || equals == text))
         option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: expected NAME=VALUE, came '%s'",
                       text);
     else if (import->parameter_count == IMPORT_PARAMETERS_MAX ||

@@ -108,7 +108,7 @@ struct table_plans {
     struct accounts accounts;    /* of the cluster */
     json_t *parameters;          /* values for templates, by name */
     json_t *used_parameters;     /* those of the names that a template knows */
-    const char *false_condition; /* a line on the first table that its Condition left out */
+    const char *false_condition; /* a line on a table that its Condition left out without a note */
     uint64_t stack_regions;      /* those that a template was read for, as bits by ID */
     /* While a template is read for one of several Regions: that Region. Notes then name it. */
     const char *stack_region;

@@ -89,12 +89,23 @@ static bool is_long_form(const char *text)
     return skip(&text, KEY "=");
 }
 
+static bool is_json(const char *text)
+{
+    text += strspn(text, SPACES);
+    return *text == '[' || *text == '{';
+}
+
+/* Whether the text is no list of NAME=VALUE. */
+static bool has_other_form(const char *text)
+{
+    return is_long_form(text) || is_json(text) || parameters_file(text) != NULL;
+}
+
 json_t *parameters_later_names(const char *text)
 {
     struct buf ignored cleanup(buf_deinit) = {0};
     json_t *all cleanup(json_decrefp) = json_object();
-    if (parameters_file(text) != NULL || is_long_form(text) || !read_pairs(text, all, &ignored) ||
-        json_object_size(all) < 2)
+    if (has_other_form(text) || !read_pairs(text, all, &ignored) || json_object_size(all) < 2)
         return NULL;
     json_object_del(all, json_object_iter_key(json_object_iter(all)));
     return steal(&all);
@@ -105,7 +116,7 @@ void parameters_append(json_t **texts, const char *name, const char *value)
     struct buf text cleanup(buf_deinit) = {0};
     buf_printf(&text, "%s=%s", name, value);
     json_t *later cleanup(json_decrefp) = parameters_later_names(buf_text(&text));
-    if (later != NULL || is_long_form(buf_text(&text)) || parameters_file(name) != NULL) {
+    if (later != NULL || has_other_form(buf_text(&text))) {
         buf_reset(&text);
         buf_printf(&text, KEY "=%s," VALUE "=\"", name);
         for (; *value != 0; value++)
@@ -117,7 +128,7 @@ void parameters_append(json_t **texts, const char *name, const char *value)
     json_array_append_new(*texts, json_string(buf_text(&text)));
 }
 
-/* ---- A file ---- */
+/* ---- JSON and YAML ---- */
 
 const char *parameters_file(const char *text)
 {
@@ -140,18 +151,15 @@ static bool read_entry(const char *path, const struct node *entry, json_t *to, s
                      entry->line);
 }
 
-static bool read_file(const char *path, json_t *to, struct buf *error)
+static bool read_document(const char *path, struct bytes text, json_t *to, struct buf *error)
 {
-    struct buf text cleanup(buf_deinit) = {0};
     struct arena arena cleanup(arena_deinit) = {0};
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;
-    if (!document_read_file(path, PARAMETERS_FILE_BYTES_MAX + 1, &text, error))
-        return false;
     if (text.len > PARAMETERS_FILE_BYTES_MAX)
         return text_fail(error, "%s: too large: at most %d bytes are read\n", path,
                          PARAMETERS_FILE_BYTES_MAX);
-    if (!document_parse(&arena, path, buf_view(&text), 0, documents, &count, error))
+    if (!document_parse(&arena, path, text, 0, documents, &count, error))
         return false;
     const struct node *all = node_find(*documents, "Parameters"); /* as CodePipeline has them */
     all = all != NULL && all->kind != NODE_SCALAR ? all : *documents;
@@ -168,7 +176,12 @@ static bool read_file(const char *path, json_t *to, struct buf *error)
 
 bool parameters_read(const char *text, bool split, json_t *to, struct buf *error)
 {
-    if (parameters_file(text) != NULL)
-        return read_file(parameters_file(text), to, error);
+    struct buf content cleanup(buf_deinit) = {0};
+    const char *path = parameters_file(text);
+    if (path != NULL)
+        return document_read_file(path, PARAMETERS_FILE_BYTES_MAX + 1, &content, error) &&
+               read_document(path, buf_view(&content), to, error);
+    if (is_json(text))
+        return read_document("--parameters", bytes_text(text), to, error);
     return split || is_long_form(text) ? read_pairs(text, to, error) : read_pair(text, to, error);
 }

@@ -7,7 +7,7 @@
  *     A=1
  *     A=1 B="two words"
  *     ParameterKey=A,ParameterValue=1 ParameterKey=B,ParameterValue=a\,b
- *     file://params.json
+ *     file://params.json, or the JSON itself
  *
  * The second form is ambiguous, because the value of the first may hold spaces. Only the templates
  * can tell whether B is a parameter, so the caller decides. */

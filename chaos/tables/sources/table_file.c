@@ -84,18 +84,28 @@ static void check_template_repeats(struct reader *reader, const struct node *roo
     }
 }
 
+/* Says why a table is left out. That gets a note if it depends on a Region that nobody chose. */
 static void note_false_condition(const struct reader *reader, const struct template_scope *scope,
                                  const struct node *resource)
 {
-    struct buf text cleanup(buf_deinit) = {0};
-    const char *condition = node_find(resource, "Condition")->text;
-    char *line cleanup(text_release) =
-        text_new("%s:%u: %s: its Condition %s is false for a stack in %s: name another Region with "
-                 "--parameters AWS::Region=REGION, or set the parameters that the Condition tests",
-                 reader->file, resource->key_line, resource->key,
-                 condition != NULL ? condition : "", region_id_name(scope->region));
-    text_line(bytes_text(line), SIZE_MAX, &text);
-    scope->plans->false_condition = bytes_copy_text(&scope->plans->arena, buf_view(&text));
+    struct table_plans *plans = scope->plans;
+    struct buf line cleanup(buf_deinit) = {0};
+    const char *name = node_find(resource, "Condition")->text;
+    char *why cleanup(text_release) =
+        scope->used_region
+            ? text_new("left out: its Condition %s is false in %s; name the stack's Region with "
+                       "--parameters AWS::Region=REGION",
+                       name != NULL ? name : "", region_id_name(scope->region))
+            : text_new("left out: its Condition %s is false; set what it tests with --parameters",
+                       name != NULL ? name : "");
+    if (scope->used_region && scope->given_region == NULL && scope->stack_region == NULL) {
+        plans_note_at(plans, reader->file, resource->key_line, resource->key, why);
+    } else if (plans->false_condition == NULL) {
+        char *text cleanup(text_release) =
+            text_new("%s:%u: %s: %s", reader->file, resource->key_line, resource->key, why);
+        text_line(bytes_text(text), SIZE_MAX, &line);
+        plans->false_condition = bytes_copy_text(&plans->arena, buf_view(&line));
+    }
 }
 
 static void read_resource(struct reader *reader, struct template_scope *scope,
@@ -106,6 +116,7 @@ static void read_resource(struct reader *reader, struct template_scope *scope,
     empty.count = 0;
     struct definition definition = {.reader = reader, .scope = scope, .resource = resource};
     bool included;
+    scope->used_region = false;
     if (!template_includes(scope, resource, &included)) {
         definition_fail_evaluation(&definition);
     } else if (included) {
@@ -114,7 +125,7 @@ static void read_resource(struct reader *reader, struct template_scope *scope,
         definition.table = table != NULL ? table : &empty;
         if (reader->errors == errors)
             definition_read(&definition);
-    } else if (scope->plans->false_condition == NULL) {
+    } else {
         note_false_condition(reader, scope, resource);
     }
 }

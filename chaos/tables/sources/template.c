@@ -201,8 +201,10 @@ static const char *use_parameter(struct table_plans *plans, const char *name)
 
 const char *scope_find_given(struct template_scope *scope, const char *name)
 {
-    if (strcmp(name, "AWS::Region") == 0)
+    if (strcmp(name, "AWS::Region") == 0) {
+        scope->used_region = true;
         return scope->given_region;
+    }
     char *regional cleanup(text_release) = text_new("%s:%s", region_id_name(scope->region), name);
     const char *own = use_parameter(scope->plans, regional);
     const char *shared = use_parameter(scope->plans, name);

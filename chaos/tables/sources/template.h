@@ -34,6 +34,7 @@ struct template_scope {
     const char *stack_region;  /* AWS::Region unless the user gives one; may be NULL */
     bool of_cdk, with_nested;  /* as in struct table_stack */
     bool of_service;           /* the Serverless Framework reads YAML 1.2, where `yes` is a text */
+    bool used_region;          /* AWS::Region has been evaluated since this was cleared */
     bool named_stack;          /* stack_name has been used */
     const char *stack_name;    /* AWS::StackName likewise */
     const struct node *stack_parameters; /* of ParameterKey and ParameterValue; may be NULL */

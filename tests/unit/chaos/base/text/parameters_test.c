@@ -53,6 +53,7 @@ static void the_forms_of_the_cli_and_of_sam(void **state)
     expect("ParameterKey=A,UsePreviousValue=true", NULL);
     expect("ParameterKey=A,ParameterValue=1,UsePreviousValue=false", "{\"A\":\"1\"}");
     expect("ParameterKey=A,ParameterValue=\"1", NULL);
+    expect("[\"A=1\", {\"ParameterKey\": \"B\", \"ParameterValue\": \"x y\"}]", BOTH);
     expect("=1", NULL);
     expect("A=\xff", NULL);
 }

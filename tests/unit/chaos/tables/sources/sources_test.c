@@ -524,6 +524,20 @@ static void a_false_condition_is_named_with_its_region(void **state)
         assert_non_null(strstr(buf_text(&outcome), named[i]));
     read_with("AWS::Region=eu-west-1", &outcome);
     assert_string_equal(buf_text(&outcome), "Orders");
+    read_with("AWS::Region=us-west-2", &outcome);
+    assert_non_null(strstr(buf_text(&outcome), "us-west-2"));
+    write_file(
+        "p.yaml",
+        bytes_literal(
+            "Conditions: {IsPrimary: !Equals [!Ref 'AWS::Region', eu-west-1], Never: !Equals [a, "
+            "b]}\n"
+            "Resources: {Orders: {Type: AWS::Serverless::SimpleTable, Condition: IsPrimary},\n"
+            "  Drafts: {Type: AWS::Serverless::SimpleTable, Condition: Never}, Carts: {Type: "
+            "AWS::Serverless::SimpleTable}}"),
+        false);
+    read_with(NULL, &outcome);
+    assert_true(bytes_starts_with(buf_view(&outcome), bytes_literal("Cartsp.yaml:2: Orders")));
+    assert_null(strstr(buf_text(&outcome), "Drafts"));
 }
 
 int main(void)

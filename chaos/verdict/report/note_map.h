@@ -381,7 +381,8 @@ DOUBT(ALL_REFUSED, "Of {requests} request[|s], {good} [was|were] good, and no wr
 DOUBT(ONLY_READS, "Your program sent {requests} request[|s], and wrote nothing< to the tables that "
       "are judged{-left_out}>.", "Let it write< or, if it only reads, expect `writes: 0`{-run}>.")
 DOUBT(NO_WRITE, "No write was acknowledged.", "Let the workload write before the fault.")
-DOUBT(BROKE_OFF, "The run failed before that was measured.", "Fix its error, and run it again.")
+DOUBT(BROKE_OFF, "The run ended early, so the figure of a whole run is not known.",
+      "Run it again to its end. If an error ended it, fix that first.")
 DOUBT(NO_JOURNAL, "This run has no journal, so its requests are not known.", "Run it again.")
 DOUBT(JOURNAL_GAP, "The journal is incomplete<: it lacks {count} request[|s]><: {why}>.",
       "Give it room: free disk space, and a larger `budgets.journal` or `up --journal`. "

@@ -76,7 +76,7 @@ static void add_errors(struct summary *summary)
         (gaps_find(&outcome->gaps, GAP_NOT_CONNECTED) != NULL && !outcome_has_service(outcome)))
         summary_explain_range(summary, METRIC_ERROR_SPAN);
     note_add(summary, NOTE_NO_RETRY,
-             outcome_is_program(outcome)
+             outcome_is_program(outcome) && gaps_find(&outcome->gaps, GAP_CUT_SHORT) == NULL
                  ? outcome->failover.unretried - outcome->failover.perhaps_retried
                  : 0);
     note_add(summary, NOTE_FAILED_CONNECTS, all.connects);

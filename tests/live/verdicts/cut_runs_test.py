@@ -151,6 +151,7 @@ class Saved(Case):
                                   if least > limits[key] and (limits[key] or key[0] == "run")}, {})
                 self.assertEqual((short["exit_code"], kept_thresholds(short) & set(broken)), (HARNESS, set()))
                 self.assertIsNone(short["figures"]["failover"])
+                notes.none(short, "no_retry")
                 found.append(bounds["run", "failover"])
         return found
 
@@ -200,6 +201,17 @@ class Damaged(Case):
                 path = shutil.copy(foreign / f"{name}.ndjson.gz", mixed)
                 self.refused(path, "chaos", "recheck", mixed)
                 self.refused(path, "compare", own, mixed)
+
+    def test_a_scenario_without_the_runs_check_or_service(self):
+        run, = self.unpack("drills-0.6.0/service.tar.xz")
+        path, (first, *events, _) = run / "scenario.yaml", json_lines(run / "events.ndjson")
+        scenario = {**json.loads(path.read_text()), "check": "false", "expect": {}}
+        save(run / "events.ndjson", [{**first, "user_check.ended": True, "user_check.exit_code": 1}, *events])
+        path.write_text(json.dumps(scenario))
+        self.assertEqual(self.recheck(run)["exit_code"], WRONG)
+        for key in "check", "service":
+            path.write_text(json.dumps({name: part for name, part in scenario.items() if name != key}))
+            self.refused(f"`{key}`", "chaos", "recheck", run)
 
     def test_a_fifo_in_place_of_a_file(self):
         run = self.unpack("drills-0.6.0/program.tar.xz")[0]

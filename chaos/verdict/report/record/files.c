@@ -301,6 +301,16 @@ static bool has_only_foreign_writes(const struct evidence *evidence)
     return versions->count > 1;
 }
 
+/* Returns the key of a part of the run that its scenario lacks, or NULL. Users may edit the
+ * thresholds, but without that part the judge would ignore what it has found. */
+static const char *find_dropped_part(const struct evidence *evidence)
+{
+    const struct scenario *scenario = evidence->scenario;
+    if (evidence->user_check.ended && scenario->user_check == NULL)
+        return "check";
+    return evidence->user_log.count > 0 && scenario->service.regions == 0 ? "service" : NULL;
+}
+
 bool report_read(const char *directory, struct scenario *ret_scenario, struct evidence *ret,
                  struct buf *error)
 {
@@ -322,6 +332,9 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ev
         !read_lines(directory, history_name, operations * 1024 + values * 24, saved_history_read,
                     saved_history_end, &reader, error))
         return false;
+    if (find_dropped_part(ret) != NULL)
+        return text_fail(error, "%s: it has no `%s`, but the run had one\n", path,
+                         find_dropped_part(ret));
     random_expand(ret_scenario, ret->seed);
     char *journal cleanup(text_release) = text_new("%s/%s", directory, journal_name);
     if (ret_scenario->workload.kind != SCENARIO_EXEC || access(journal, F_OK) != 0)

@@ -34,6 +34,7 @@ TABLE = {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST", "Replicas": [{
 # Fails over at once, and logs the time and the Region of each success.
 WRITER = f"""
 import itertools, json, os, time, urllib.request
+print(time.monotonic(), "start", flush=True)
 for number in itertools.count():
     body = json.dumps(dict(TableName="orders", Item=dict(pk=dict(S=str(number))))).encode()
     for region, signature in {[(region, authorization(region)) for region in (USA, EUROPE)]}:
@@ -132,7 +133,7 @@ class Case(unittest.TestCase):
 
 
 class Saved(Case):
-    def check_cuts(self, whole, draw, count, tables):
+    def check_cuts(self, whole, draw, count, tables, from_ns=1):
         """Returns the lower bounds of the failover time in the cut runs. The whole run may have no figure at all for a
         table that met no fault, although its writes had a latency before."""
         scenario = json.loads((whole / "scenario.yaml").read_text())
@@ -141,7 +142,7 @@ class Saved(Case):
         (whole / "scenario.yaml").write_text(json.dumps(scenario))
         limits, found = lower_bounds(report), []
         end_ns = end_of(whole)
-        for at_ns in (draw.randrange(1, end_ns) for _ in range(count)):
+        for at_ns in (draw.randrange(from_ns, end_ns) for _ in range(count)):
             with self.subTest(at_ns=at_ns):
                 cut(whole, whole / str(at_ns), at_ns, tables if draw.random() < 0.8 else ())
                 short = self.recheck(whole / str(at_ns))
@@ -175,12 +176,14 @@ class Saved(Case):
                 self.assertGreater(max(self.check_cuts(run, random.Random(1), SEEDS // 6, tables)), 1)
 
     def test_a_built_in_workload(self):
+        """Cuts only after the wipe. Without the wipe, some of the lost writes are truly overwritten instead."""
         self.start("whole", {
             "cluster": {"regions": [USA, EUROPE], "durability": "os", "links": {"default": {"rtt": "200ms"}}},
             "workload": {"kind": "lww-conflict", "keys": 20, "rate": "100/s"},
             "phases": [{"for": "1s"}, {"for": "1500ms", "faults": [{"do": "disk.wipe", "region": USA}]},
                        {"do": "heal-all", "for": "1s"}]}).wait(DEADLINE)
-        self.check_cuts(self.place / "whole", random.Random(1), SEEDS // 6, ())
+        loss, = (line for line in json_lines(self.place / "whole/events.ndjson") if line["type"] == "loss")
+        self.check_cuts(self.place / "whole", random.Random(1), SEEDS // 6, (), loss["at_ns"])
 
 
 class Damaged(Case):

@@ -205,6 +205,17 @@ class Damaged(Case):
                 self.refused(path, "chaos", "recheck", mixed)
                 self.refused(path, "compare", own, mixed)
 
+    def test_a_journal_that_names_its_run_may_write_only_to_unlisted_tables(self):
+        """A run does not list a table that lived only between two of its polls."""
+        run = self.unpack("drills-0.6.0/program.tar.xz")[0]
+        self.recheck(run)
+        for name in "events.ndjson", "remains.ndjson.gz":
+            save(run / "out" / name, [{**line, "id": "0" * 32} if line["type"] == "table" else line
+                                      for line in json_lines(run / "out" / name)[:-1]])
+        writes = notes.of_run(run)["accounting"]["writes"]
+        self.assertGreater(writes, 0)
+        self.assertEqual(self.recheck(run / "out")["accounting"]["unknown"], writes)
+
     def test_a_scenario_without_the_runs_check_or_service(self):
         run, = self.unpack("drills-0.6.0/service.tar.xz")
         path, (first, *events, _) = run / "scenario.yaml", json_lines(run / "events.ndjson")

@@ -261,15 +261,14 @@ static bool read_lines(const char *directory, const char *name, uint64_t total_m
 }
 
 static bool read_journal(const struct scenario *scenario, const char *directory,
-                         struct saved_journal rows, struct buf *error)
+                         struct saved_reader *reader, struct buf *error)
 {
-    struct saved_reader reader = {.journal = rows};
     uint64_t total_max;
     if (__builtin_mul_overflow(scenario->budgets.journal_bytes, (uint64_t)JOURNAL_TEXT_GROWTH_MAX,
                                &total_max))
         total_max = UINT64_MAX;
     return read_lines(directory, journal_name, total_max, saved_journal_read, saved_journal_end,
-                      &reader, error);
+                      reader, error);
 }
 
 bool report_journal_copy(const struct evidence *evidence, const char *from, const char *directory,
@@ -283,13 +282,14 @@ bool report_journal_copy(const struct evidence *evidence, const char *from, cons
     intake_begin_listing(evidence, &listing);
     const struct saved_journal rows = {
         .began_ns = evidence->began_ns, .sink = &target.sink, .listing = &listing};
-    if (opened && !read_journal(evidence->scenario, from, rows, error))
+    if (opened &&
+        !read_journal(evidence->scenario, from, &(struct saved_reader){.journal = rows}, error))
         target_failed(&target);
     return put_in_place(opened && target_close(&target), directory, journal_name, error);
 }
 
-/* Whether the journal has writes, and none went to a table that the run lists. That gives away
- * another run's journal, even if it is too old to name its run. */
+/* Whether the journal has writes, and none went to a table that the run lists. That is the only
+ * sign of another run's journal if the journal is too old to name its run. */
 static bool has_only_foreign_writes(const struct evidence *evidence)
 {
     const struct versions *versions = evidence->versions;
@@ -343,9 +343,10 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ev
                     saved_final_state_end, &reader, error))
         return false;
     const struct saved_journal rows = saved_journal_of(ret);
-    if (!read_journal(ret_scenario, directory, rows, error) ||
-        (intake_again(rows.intake) && !read_journal(ret_scenario, directory, rows, error)))
+    struct saved_reader first = {.journal = rows}, second = first;
+    if (!read_journal(ret_scenario, directory, &first, error) ||
+        (intake_again(rows.intake) && !read_journal(ret_scenario, directory, &second, error)))
         return false;
-    return !has_only_foreign_writes(ret) ||
+    return first.requests.names_run || !has_only_foreign_writes(ret) ||
            text_fail(error, "%s: " SAVED_OF_ANOTHER_RUN "\n", journal);
 }

@@ -149,7 +149,8 @@ static bool sum_line(struct saved_sum *sum, struct bytes text)
 bool saved_end_read(struct saved_sum *sum, uint64_t began_ns, json_t *line, struct buf *why)
 {
     uint64_t lines, crc, own_ns;
-    if (json_object_get(line, "began_ns") != NULL && /* releases up to 0.6.0 did not write it */
+    sum->names_run = json_object_get(line, "began_ns") != NULL;
+    if (sum->names_run &&
         (!saved_take_number(line, "began_ns", UINT64_MAX, &own_ns) || own_ns != began_ns))
         return text_fail(why, SAVED_OF_ANOTHER_RUN);
     if (!saved_take_number(line, "lines", UINT64_MAX, &lines) ||

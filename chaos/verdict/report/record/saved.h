@@ -22,7 +22,8 @@ enum { SAVED_FORMAT = 2, SAVED_LINE_MAX = 32 << 20 };
 struct saved_sum { /* of the lines so far */
     uint64_t lines;
     uint32_t crc;
-    bool ended; /* its end record was read */
+    bool ended;     /* its end record was read */
+    bool names_run; /* that record has `began_ns`, which releases up to 0.6.0 did not write */
 };
 
 struct saved_sink {

@@ -424,8 +424,8 @@ static bool begin(struct run *run, struct buf *error)
     return run->stores != NULL || run_start_cluster(run, error);
 }
 
-/* Only warns, because a user may mean to stop the run by hand. A program's end ends the last phase.
- */
+/* Warns if the phases outlast budgets.wall. It does not refuse, because a user may mean to stop the
+ * run by hand. The last phase of a program does not count, as it ends when the program does. */
 static void warn_of_budget(const struct run *run)
 {
     const struct scenario *scenario = run->scenario;

@@ -165,7 +165,7 @@ static void close_evidence(struct run *run)
     run->evidence.ended_ns = run->loop.mono_ns;
     if (run->watch != NULL)
         groups_note_open_gaps(watch_groups(run->watch), &run->evidence);
-    /* Keep the tables' key names. Without them, nobody can match a failed write with its retry. */
+    /* Keep the tables' key names. The judge needs them to match a failed write with its retry. */
     if (run->watch != NULL && run_has_program(run) && run->evidence.table_count == 0)
         replica_history_list_unjudged(watch_history(run->watch), &run->evidence);
     watch_add_peaks(run->watch, &run->evidence);

@@ -59,7 +59,8 @@ static bool take_value(const char **at, struct buf *to)
     for (; **at != 0 && (quote != 0 ? **at != quote : !ends_value(*at)); ++*at) {
         *at += **at == '\\' && (*at)[1] != 0 && strchr(", \"'\\", (*at)[1]) != NULL;
         buf_append_u8(to, (uint8_t) * *at);
-        for (; isspace((uint8_t) * *at) && isspace((uint8_t)(*at)[1]); ++*at) /* in linear time */
+        /* Copy a run of spaces at once, or ends_value would scan it again for each space. */
+        for (; isspace((uint8_t) * *at) && isspace((uint8_t)(*at)[1]); ++*at)
             buf_append_u8(to, (uint8_t)(*at)[1]);
     }
     return quote == 0 || skip(at, (char[]){quote, 0});

@@ -8,10 +8,12 @@
 from ._cluster import Cluster, Fault, RequestFault
 from ._error import TidemarkError, TidemarkWarning
 from ._lambda import LambdaContext
+from ._load import load
+from ._operations import operation
 from ._report import Report, TableReport
 from ._start import Homes, attach, start
 from ._trigger import Delivery, Trigger
 
 __version__ = "0.7.0"
 __all__ = ["Cluster", "Delivery", "Fault", "Homes", "LambdaContext", "Report", "RequestFault", "TableReport",
-           "TidemarkError", "TidemarkWarning", "Trigger", "attach", "start"]
+           "TidemarkError", "TidemarkWarning", "Trigger", "attach", "load", "operation", "start"]

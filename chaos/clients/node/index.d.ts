@@ -17,6 +17,26 @@ export function start(options?: StartOptions): Promise<Cluster>;
  */
 export function attach(control?: string, options?: AttachOptions): Promise<Cluster>;
 
+/**
+ * Records `work` as one user's operation, and passes on its result or error. Without `TIDEMARK_OPERATIONS` nothing is
+ * recorded. If that file cannot be written, it rejects with a `TidemarkError`.
+ * @param options `start` is when the work arrived, as a `Date` or from `Date.now()`. The default is now.
+ */
+export function operation<T>(
+  name: string,
+  work: (id: string) => T,
+  options?: { start?: Date | number },
+): Promise<Awaited<T>>;
+
+/**
+ * Calls the functions in turn, `rate` calls a second in all, and records each call as an operation. An error fails that
+ * operation, and the load goes on. While 2,000 calls are open, a further one fails with `TooManyOpenCalls`.
+ *
+ * It resolves at SIGTERM or SIGINT, and leaves open calls unfinished. If any is still open a second later, it ends the
+ * process by `process.exit()`.
+ */
+export function load(functions: Record<string, (id: string) => unknown>, options: { rate: number }): Promise<void>;
+
 export class TidemarkError extends Error {
   constructor(message: string, details?: { status?: number; answer?: any; cause?: unknown });
   /** The HTTP status, if the cluster refused a request. */

@@ -5,6 +5,7 @@ programs, and reads its file of operations back. A class for each language has t
 
 import json
 import os
+import shutil
 import signal
 import subprocess
 import sys
@@ -159,6 +160,25 @@ class Python(Load, unittest.TestCase):
     def test_work_that_has_not_run_is_no_success(self):
         self.assertEqual(self.output_of("lazy").split(), ["TidemarkError"] * 3)
         self.assertEqual(self.ends(), {})
+
+
+@unittest.skipUnless(shutil.which("node"), "Node.js is not installed")
+class JavaScript(Load, unittest.TestCase):
+    command = shutil.which("node"), f"{ROOT}/tests/live/programs/operations/record.mjs"
+
+    def test_whatever_is_thrown_fails_the_operation(self):
+        self.output_of("thrown")
+        self.assertEqual([(line["ok"], line["error"]) for line in self.ends().values()],
+                         [(False, "ThrottlingException"), (False, "String"), (False, "Error")])
+
+    def test_bad_options_of_an_operation_are_refused(self):
+        self.assertEqual(self.output_of("bad_options").split(), ["TidemarkError"] * 3)
+        self.assertEqual(self.lines(), [])
+
+    def test_without_open_calls_a_slow_cleanup_is_not_cut_short(self):
+        process = self.start("slow_cleanup")
+        wait_until("a call has ended", self.ends)
+        self.stop(process)
 
 
 if __name__ == "__main__":

@@ -4,6 +4,8 @@
 'use strict';
 
 const { TidemarkError } = require('./error.js');
+const { load } = require('./load.js');
+const { operation } = require('./operations.js');
 const { attach, start } = require('./start.js');
 
-module.exports = { start, attach, TidemarkError };
+module.exports = { start, attach, operation, load, TidemarkError };

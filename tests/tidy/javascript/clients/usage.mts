@@ -20,3 +20,5 @@ await cluster.withoutFaults(async () => 1) satisfies number;
 await cluster.requestFault('crash');
 // @ts-expect-error: a link has two ends
 await cluster.cut('us-east-1');
+await declared.operation('charge', async (id) => id.length, { start: new Date() }) satisfies number;
+await declared.load({ charge: async (id) => id.length }, { rate: 10 });

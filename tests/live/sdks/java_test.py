@@ -16,6 +16,7 @@ import zipfile
 from pathlib import Path
 from xml.etree import ElementTree
 
+from clients.operations_test import Recording
 from harness.manual_test import blocks
 from lib.cluster import BUILD, DEADLINE, PROGRAMS, ROOT, TIDEMARK, Cluster, main, wait_until
 from lib.processes import children_of, is_running
@@ -76,6 +77,19 @@ class Jar(unittest.TestCase):
     def test_the_example_has_the_table_of_the_other_languages(self):
         self.assertEqual((PROJECT / "src/test/resources/orders.yaml").read_text(),
                          (EXAMPLES / "orders.yaml").read_text())
+
+
+class Operations(Recording, unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        classes = WORK / "recorder"
+        run("javac", "-Xlint:all", "-Werror", "-cp", JAR, "-d", classes, Path(PROGRAMS, "operations/Recorder.java"))
+        cls.command = shutil.which("java"), "-cp", f"{JAR}:{classes}", "Recorder"
+
+    def test_an_interruption_leaves_the_operation_unfinished(self):
+        for case in "interrupted", "aborted":
+            self.output_of(case, status=1)
+        self.assertEqual((len(self.starts()), self.ends()), (2, {}))
 
 
 class Maven(unittest.TestCase):

@@ -84,7 +84,7 @@ protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensu
 (zstd|csv)\.h region/format/
 expat\.h chaos/run/explore/results
 xxhash\.h conflict/base/hash
-jansson region/(api|cloud|process)|chaos/(main|base|scen|tab|verdict/[jr]|expl|work|c[lo]|aws|inje|run|sim/s)
+jansson region/(api|cloud|process)|chaos/(main|base|scen|tab|verdict/[jor]|expl|work|c[lo]|aws|inje|run|sim/s)
 yaml\.h chaos/base/text/document
 cyaml/ region/process/
 TABLE

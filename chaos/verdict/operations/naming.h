@@ -1,0 +1,32 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef VERDICT_OPERATIONS_NAMING_H
+#define VERDICT_OPERATIONS_NAMING_H
+
+/* Sorts operations into at most NAMES_MAX names. Each name must recover by itself, so that a route
+ * which is down cannot hide behind others. But a name that hardly occurs could never show its
+ * recovery, so the rare ones share a name. */
+
+#include "chaos/verdict/operations/operation_log.h"
+#include "conflict/base/arena.h"
+
+enum { NAMES_MAX = 64 };
+
+struct naming {
+    const char *names[NAMES_MAX];
+    uint32_t count;
+    struct {
+        uint8_t name;
+        bool rejects;              /* a rejection is its usual response, and so a success */
+    } of[OPERATION_TEXTS_MAX + 1]; /* by operation.name */
+};
+
+/* Appends the method and the path of an HTTP request, with `*` for each segment like an id. */
+void naming_print_request(struct bytes head, struct buf *to);
+/* Chooses the names. Those of the switch go by the requests that ended before `calm_until_ns`. The
+ * texts borrow the log and the arena. */
+void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, struct arena *arena,
+                   struct naming *ret);
+/* Returns the operation with its chosen name, and with the outcome that it has under that name. */
+struct operation naming_apply(const struct naming *naming, struct operation operation);
+
+#endif

@@ -1,0 +1,168 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/verdict/operations/operation_log.h"
+
+#include "chaos/base/text/text_output.h"
+#include "chaos/verdict/history/items.h"
+#include "conflict/base/array.h"
+#include "conflict/base/hash.h"
+
+#define MERGE_LEAST_NS UINT64_C(1000000000)
+#define MERGE_MOST_NS (16 * MERGE_LEAST_NS)
+
+const char *const operation_sources[] = {"none", "switch", "program", NULL};
+
+/* ---- Texts ---- */
+
+static uint16_t find_text(const struct operation_texts *texts, uint64_t hash)
+{
+    for (uint32_t i = 0; i < texts->count; i++)
+        if (texts->at[i].hash == hash)
+            return (uint16_t)(i + 1);
+    return 0;
+}
+
+uint16_t operation_texts_add(struct operation_texts *texts, struct bytes text)
+{
+    if (text.len == 0)
+        return 0;
+    uint16_t number = find_text(texts, XXH64(text.at, text.len, 0)); /* most are clean already */
+    if (number != 0)
+        return number;
+    struct buf line cleanup(buf_deinit) = {0};
+    text_line(text, OPERATION_TEXT_BYTES_MAX, &line);
+    uint64_t hash = XXH64(line.at, line.len, 0);
+    number = find_text(texts, hash);
+    if (number != 0 || line.len == 0 || texts->count == OPERATION_TEXTS_MAX)
+        return number;
+    *array_add(texts->at, texts->count, texts->cap) =
+        (struct operation_text){xstrdup(buf_text(&line)), hash};
+    return (uint16_t)texts->count;
+}
+
+const char *operation_texts_get(const struct operation_texts *texts, uint16_t number)
+{
+    return number == 0 ? NULL : texts->at[number - 1].text;
+}
+
+static void copy_texts(const struct operation_texts *from, struct operation_texts *to)
+{
+    for (uint32_t i = 0; i < from->count; i++)
+        *array_add(to->at, to->count, to->cap) =
+            (struct operation_text){xstrdup(from->at[i].text), from->at[i].hash};
+}
+
+static void free_texts(struct operation_texts *texts)
+{
+    for (uint32_t i = 0; i < texts->count; i++)
+        free(texts->at[i].text);
+    free(texts->at);
+}
+
+/* ---- Rows ---- */
+
+void operation_log_deinit(struct operation_log *log)
+{
+    free(log->rows);
+    free_texts(&log->names);
+    free_texts(&log->errors);
+    *log = (struct operation_log){0};
+}
+
+bool operation_log_add(struct operation_log *log, struct operation operation)
+{
+    if (log->count == OPERATIONS_MAX)
+        return false;
+    *array_add(log->rows, log->count, log->cap) = operation;
+    return true;
+}
+
+void operation_log_copy(const struct operation_log *from, uint64_t since_ns,
+                        struct operation_log *to)
+{
+    copy_texts(&from->names, &to->names);
+    copy_texts(&from->errors, &to->errors);
+    operations_each(row, from)
+        if (row->end_ns >= since_ns)
+            (void)operation_log_add(to, *row);
+        else if (row->outcome == OPERATION_FAILED)
+            numbers_raise(&to->failed_before_ns, row->end_ns);
+    to->forgotten_ns = from->forgotten_ns > since_ns ? from->forgotten_ns : 0;
+}
+
+void operation_log_cut(struct operation_log *log, uint64_t until_ns)
+{
+    uint32_t kept = 0;
+    operations_each(row, log)
+        if (row->start_ns <= until_ns)
+            log->rows[kept++] = *row;
+    log->count = kept;
+}
+
+/* ---- Making room ---- */
+
+static bool can_merge(const struct operation *into, const struct operation *next, uint64_t bin_ns)
+{
+    return into->name == next->name && into->outcome == next->outcome &&
+           next->outcome != OPERATION_LEFT && into->end_ns / bin_ns == next->end_ns / bin_ns &&
+           (into->region == next->region || next->outcome != OPERATION_FAILED) &&
+           into->count + next->count <= OPERATION_COUNT_MAX;
+}
+
+/* Merges the old rows of one name and outcome that end in the same bin. No merge crosses a change
+ * between failures and other outcomes, because their order decides the recovery. */
+static void merge_old_rows(struct operation_log *log, uint64_t bin_ns)
+{
+    const uint32_t old_count = log->count - OPERATIONS_EXACT_MIN;
+    uint32_t(*latest)[OPERATION_OUTCOME_COUNT] cleanup(array_free) =
+        xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*latest));
+    uint32_t kept = 0, changed_at = 0;
+    bool failing = false;
+    for (uint32_t i = 0; i < old_count; i++) {
+        const struct operation next = log->rows[i];
+        if (failing != (next.outcome == OPERATION_FAILED))
+            changed_at = kept;
+        failing = next.outcome == OPERATION_FAILED;
+        uint32_t *at = &latest[next.name][next.outcome];
+        struct operation *into = &log->rows[*at];
+        if (*at < changed_at || *at >= kept || !can_merge(into, &next, bin_ns)) {
+            log->rows[ *at = kept++] = next;
+            continue;
+        }
+        into->count = (into->count + next.count) & OPERATION_COUNT_MAX;
+        numbers_lower(&into->start_ns, next.start_ns);
+        numbers_raise(&into->end_ns, next.end_ns);
+        numbers_raise(&into->wait_ns, next.wait_ns);
+    }
+    memmove(log->rows + kept, log->rows + old_count, OPERATIONS_EXACT_MIN * sizeof(*log->rows));
+    log->count = kept + OPERATIONS_EXACT_MIN;
+}
+
+static void forget_older_half(struct operation_log *log)
+{
+    const uint32_t half = log->count / 2;
+    for (uint32_t i = 0; i < half; i++)
+        numbers_raise(&log->forgotten_ns, log->rows[i].end_ns + 1);
+    log->count -= half;
+    memmove(log->rows, log->rows + half, log->count * sizeof(*log->rows));
+}
+
+/* Wider bins blur more, so they are used only while the narrower ones leave too many rows. */
+static void make_room(struct operation_log *log)
+{
+    const uint32_t count_max = OPERATIONS_ROLLING_MAX - OPERATIONS_EXACT_MIN;
+    merge_old_rows(log, MERGE_LEAST_NS);
+    for (uint64_t bin_ns = 4 * MERGE_LEAST_NS; bin_ns <= MERGE_MOST_NS && log->count > count_max;
+         bin_ns *= 4)
+        merge_old_rows(log, bin_ns);
+    if (log->count > count_max)
+        forget_older_half(log);
+    log->next_merge_count = log->count + OPERATIONS_EXACT_MIN;
+}
+
+void operation_log_roll(struct operation_log *log, struct operation operation)
+{
+    if (log->count >= 2 * OPERATIONS_EXACT_MIN && log->count >= log->next_merge_count)
+        make_room(log);
+    check(operation_log_add(log, operation));
+}

@@ -1,0 +1,248 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/verdict/operations/operation_reader.h"
+
+#include <math.h>
+
+#include "chaos/base/text/text.h"
+#include "chaos/verdict/history/items.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/hash.h"
+
+#define CLOCK_SLACK_S 1.0
+#define QUEUED_MAX_S (30 * 86400.0) /* how long before the run its work may have arrived */
+#define ROUNDING_NS 1000000         /* JavaScript's clock has whole milliseconds */
+#define NO_TIME UINT64_MAX
+
+enum { ID, NAME, START, END, OK, ERROR };
+static const char *const keys[] = {"id", "name", "start", "end", "ok", "error", NULL};
+
+/* Only a hash of each id is kept, so that long ids cost no memory. */
+struct operation_id {
+    uint64_t hash; /* 0: the slot is free */
+    uint64_t start_ns;
+    uint16_t name;
+    bool open;
+};
+
+static const char too_many[] = "the file has more than 16,777,216 operations";
+
+/* ---- Ids ---- */
+
+static struct operation_id *find_slot(struct operation_id *ids, uint32_t cap, uint64_t hash)
+{
+    uint32_t at = (uint32_t)hash & (cap - 1);
+    while (ids[at].hash != 0 && ids[at].hash != hash)
+        at = (at + 1) & (cap - 1);
+    return &ids[at];
+}
+
+static void grow_ids(struct operation_reader *reader)
+{
+    const uint32_t cap = reader->id_cap == 0 ? 1024 : 2 * reader->id_cap;
+    struct operation_id *ids = xcalloc(cap, sizeof(*ids));
+    for (uint32_t i = 0; i < reader->id_cap; i++)
+        if (reader->ids[i].hash != 0)
+            *find_slot(ids, cap, reader->ids[i].hash) = reader->ids[i];
+    free(reader->ids);
+    reader->ids = ids;
+    reader->id_cap = cap;
+}
+
+static uint64_t hash_of(const struct flat_value *id)
+{
+    uint64_t hash = id->text.len > 0 ? XXH64(id->text.at, id->text.len, 0)
+                                     : XXH64(&id->number, sizeof(id->number), 1);
+    return hash != 0 ? hash : 1;
+}
+
+/* ---- One line. A function that returns a text returns why the line is wrong, or NULL. ---- */
+
+static const char *read_time(const struct operation_clock *clock, const struct flat_value *value,
+                             double earliest_s, uint64_t *ret_ns)
+{
+    const double began_s = (double)clock->began_wall_ms / 1e3, since_s = value->number - began_s;
+    *ret_ns = NO_TIME;
+    if (value->kind == FLAT_ABSENT)
+        return NULL;
+    if (value->kind != FLAT_NUMBER)
+        return "`start` and `end` must be numbers: Unix time in seconds";
+    if (value->number > 100 * began_s)
+        return "its time is too large: give Unix time in seconds, not in milliseconds";
+    const int64_t ns = fabs(since_s) > 1e9 ? INT64_MIN
+                                           : incidents_elapsed_ns(clock->incidents, clock->began_ns,
+                                                                  llround(since_s * 1e9));
+    if ((double)ns / 1e9 < earliest_s ||
+        (double)ns / 1e9 > (double)(clock->now_ns - clock->began_ns) / 1e9 + CLOCK_SLACK_S)
+        return "its time lies outside the run: give Unix time in seconds, from the system's clock";
+    *ret_ns = ns < -(int64_t)clock->began_ns ? 0 : clock->began_ns + (uint64_t)ns;
+    return NULL;
+}
+
+static const char *check_members(const struct flat_value *values)
+{
+    bool has_id = values[ID].kind != FLAT_ABSENT, has_start = values[START].kind != FLAT_ABSENT;
+    bool has_end = values[END].kind != FLAT_ABSENT;
+    if (has_id && values[ID].kind != FLAT_TEXT && values[ID].kind != FLAT_NUMBER)
+        return "`id` must be a text or a number";
+    if (values[NAME].kind != FLAT_ABSENT && values[NAME].kind != FLAT_TEXT)
+        return "`name` must be a text";
+    if (!has_start && !has_end)
+        return "it has neither `start` nor `end`";
+    if (has_end != (values[OK].kind == FLAT_TRUE || values[OK].kind == FLAT_FALSE))
+        return "`end` and `ok`, which is true or false, must stand in the same line";
+    return has_id || (has_start && has_end) ? NULL : "it needs an `id`, or both `start` and `end`";
+}
+
+static uint16_t name_of(struct operation_reader *reader)
+{
+    const struct bytes name = reader->object.values[NAME].text;
+    return operation_texts_add(&reader->log->names,
+                               name.len > 0 ? name : bytes_literal("(unnamed)"));
+}
+
+/* Cuts the operation off at the stop, because a failure that the stop caused is not the outage's.
+ */
+static const char *add(struct operation_reader *reader, struct operation operation)
+{
+    const uint64_t stopped_ns = reader->clock.stopped_ns;
+    if (operation.start_ns >= stopped_ns)
+        return NULL;
+    if (operation.end_ns > stopped_ns)
+        operation =
+            operation_make(OPERATION_UNFINISHED, operation.start_ns, stopped_ns, operation.name);
+    if (operation.outcome == OPERATION_OK)
+        numbers_raise(&reader->last_success_ns, operation.end_ns);
+    return operation_log_add(reader->log, operation) ? NULL : too_many;
+}
+
+static const char *add_ended(struct operation_reader *reader, uint64_t start_ns, uint64_t end_ns,
+                             uint16_t name)
+{
+    const struct flat_value *values = reader->object.values;
+    bool ok = values[OK].kind == FLAT_TRUE;
+    if (end_ns + ROUNDING_NS < start_ns)
+        return "the operation ends before its start";
+    numbers_raise(&end_ns, start_ns);
+    struct operation operation =
+        operation_make(ok ? OPERATION_OK : OPERATION_FAILED, start_ns, end_ns, name);
+    operation.error = ok ? 0 : operation_texts_add(&reader->log->errors, values[ERROR].text);
+    return add(reader, operation);
+}
+
+/* An end may repeat the start of its operation. */
+static const char *join(struct operation_reader *reader, uint64_t start_ns, uint64_t end_ns)
+{
+    if (reader->id_count >= reader->id_cap / 4 * 3)
+        grow_ids(reader);
+    const uint64_t hash = hash_of(&reader->object.values[ID]);
+    struct operation_id *id = find_slot(reader->ids, reader->id_cap, hash);
+    if (id->hash == 0) {
+        if (start_ns == NO_TIME)
+            return "no earlier line has started an operation with its `id`";
+        if (reader->id_count == OPERATIONS_MAX)
+            return too_many;
+        *id = (struct operation_id){hash, start_ns, name_of(reader), .open = true};
+        reader->id_count++;
+    } else if (!id->open || end_ns == NO_TIME ||
+               (start_ns != NO_TIME && start_ns != id->start_ns)) {
+        return "its `id` is used twice";
+    }
+    id->open = end_ns == NO_TIME;
+    return id->open ? NULL : add_ended(reader, id->start_ns, end_ns, id->name);
+}
+
+static const char *read_line(struct operation_reader *reader, struct bytes line)
+{
+    const struct flat_value *values = reader->object.values;
+    uint64_t start_ns, end_ns;
+    const char *why;
+    if (!flat_object_read(&reader->object, keys, line))
+        return "it is not one JSON object in UTF-8";
+    if ((why = check_members(values)) != NULL ||
+        (why = read_time(&reader->clock, &values[START], -QUEUED_MAX_S, &start_ns)) != NULL ||
+        (why = read_time(&reader->clock, &values[END], -CLOCK_SLACK_S, &end_ns)) != NULL)
+        return why;
+    return values[ID].kind != FLAT_ABSENT ? join(reader, start_ns, end_ns)
+                                          : add_ended(reader, start_ns, end_ns, name_of(reader));
+}
+
+/* ---- Lines ---- */
+
+static void count_line(struct operation_reader *reader, const char *why)
+{
+    struct operation_log *log = reader->log;
+    log->source = OPERATIONS_OF_PROGRAM;
+    if (why == NULL || log->unread.count++ > 0)
+        return;
+    log->unread.first_line = reader->line_count;
+    log->unread.why = why;
+}
+
+static struct bytes trim(struct bytes line)
+{
+    (void)text_take_prefix(&line, "\xef\xbb\xbf"); /* a byte-order mark */
+    while (line.len > 0 && (line.at[line.len - 1] == '\r' || line.at[line.len - 1] == ' '))
+        line.len--;
+    return line;
+}
+
+static void take_line(struct operation_reader *reader, struct bytes line)
+{
+    reader->line_count++;
+    line = trim(line);
+    if (line.len > 0)
+        count_line(reader, read_line(reader, line));
+}
+
+/* Takes a piece of a line; `ends`: a newline follows it. */
+static void take_piece(struct operation_reader *reader, struct bytes piece, bool ends)
+{
+    if (!reader->skipping && reader->partial.len + piece.len > OPERATION_LINE_BYTES_MAX) {
+        reader->skipping = true;
+        reader->line_count++;
+        count_line(reader, "it is longer than 64 KiB");
+        buf_reset(&reader->partial);
+    }
+    if (reader->skipping) {
+        reader->skipping = !ends;
+    } else if (ends && reader->partial.len == 0) {
+        take_line(reader, piece);
+    } else {
+        buf_append(&reader->partial, piece.at, piece.len);
+        if (ends)
+            take_line(reader, buf_view(&reader->partial));
+        reader->partial.len *= !ends;
+    }
+}
+
+void operation_reader_feed(struct operation_reader *reader, struct bytes chunk)
+{
+    for (size_t at = 0, len; at < chunk.len; at += len + 1) {
+        const uint8_t *newline = memchr(chunk.at + at, '\n', chunk.len - at);
+        len = newline != NULL ? (size_t)(newline - chunk.at) - at : chunk.len - at;
+        take_piece(reader, bytes_make(chunk.at + at, len), newline != NULL);
+    }
+}
+
+void operation_reader_finish(struct operation_reader *reader, uint64_t ended_ns)
+{
+    const struct bytes last = trim(buf_view(&reader->partial));
+    if (last.len > 0 && last.at[last.len - 1] == '}') /* any other was cut off */
+        take_line(reader, last);
+    for (uint32_t i = 0; i < reader->id_cap; i++) {
+        const struct operation_id *id = &reader->ids[i];
+        if (id->open)
+            count_line(reader, add(reader, operation_make(OPERATION_UNFINISHED, id->start_ns,
+                                                          id->start_ns +
+                                                              numbers_since(id->start_ns, ended_ns),
+                                                          id->name)));
+    }
+}
+
+void operation_reader_deinit(struct operation_reader *reader)
+{
+    buf_deinit(&reader->partial);
+    flat_object_deinit(&reader->object);
+    free(reader->ids);
+}

@@ -58,8 +58,8 @@ static const struct option_row options[] = {
     {"for", "TIME", "How long an outage lasts (default with --outages: 20s, or 5s more than your "
      "longest threshold on a wait)", MEMBER(plan.down)},
     {"before", "TIME",
-     "How long to wait before the outage (default: 5s). The wait begins with the first write in "
-     "that Region or of that home, or when the service first responds",
+     "How long to wait before the outage (default: 5s). The wait begins with the first operation "
+     "that succeeds, or the first write in that Region or of that home",
      MEMBER(plan.before), .abbreviations = {"b"}},
     {"after", "TIME", "How long the program may go on afterwards (default: 15s)",
      MEMBER(plan.after), .abbreviations = {"a"}},
@@ -93,7 +93,7 @@ static const struct option_row options[] = {
     {"at-risk", "N|TIME", "The peak of the unreplicated writes before the loss, or of their age",
      THRESHOLD},
     {"missing", "N", "Acknowledged writes that are lost or overwritten", THRESHOLD},
-    {"failover", "TIME", "The failover time: the longest wait for a write", THRESHOLD},
+    {"failover", "TIME", "The failover time: until the users' operations work again", THRESHOLD},
     {"error-span", "TIME", "From the first bad request to the last", THRESHOLD},
     {"unretried", "N", "Failed writes without a retry", THRESHOLD},
     {"takeover", "TIME", "From the loss to the first write elsewhere", THRESHOLD,
@@ -145,13 +145,14 @@ static const char *write_help(struct buf *to)
         "failover time and the missing writes. Without --outages, the Region crashes.\vOutages:\n");
     for (size_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
         option_list_command(drill_outages[i].row.name, drill_outages[i].row.about, to);
-    buf_append_text(to,
-                    "\nThe program writes until it gets SIGTERM. Without --cluster or --tables, it "
-                    "makes its tables. It finds a service at TIDEMARK_SERVICE_URL, and the cluster "
-                    "at AWS_ENDPOINT_URL_DYNAMODB. An older SDK ignores that variable: use "
-                    "--sandbox, or pass it the value as its endpoint.\n\n"
-                    "Exit code: 0 pass, 1 wrong data, strays or a crash of the program, 2 not "
-                    "understood or an error of the run, 3 unknown, 4 too slow.");
+    buf_append_text(
+        to, "\nThe program works until it gets SIGTERM, and may report its operations in the file "
+            "$TIDEMARK_OPERATIONS. Without --cluster or --tables, it "
+            "makes its tables. It finds a service at TIDEMARK_SERVICE_URL, and the cluster "
+            "at AWS_ENDPOINT_URL_DYNAMODB. An older SDK ignores that variable: use "
+            "--sandbox, or pass it the value as its endpoint.\n\n"
+            "Exit code: 0 pass, 1 wrong data, strays or a crash of the program, 2 not "
+            "understood or an error of the run, 3 unknown, 4 too slow.");
     return buf_text(to);
 }
 

@@ -143,7 +143,7 @@ static json_t *start_of(const struct drill_plan *plan)
     json_t *until = plan->of_home ? json_pack("{s:[s]}", "homes_written", plan->region)
                     : json_object_get(plan->parts, "service") != NULL
                         ? json_pack("{s:b}", "served", true)
-                        : json_pack("{s:i, s:[s]}", "writes", 1, "regions", plan->region);
+                        : json_pack("{s:b, s:[s]}", "served", true, "regions", plan->region);
     json_object_set_new(until, "timeout", json_string("60s"));
     return json_pack("{s:s, s:o}", "name", "start", "until", until);
 }
@@ -200,8 +200,9 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
     put(",\n  \"service\": ", json_incref(json_object_get(plan->parts, "service")), to);
     put(",\n  \"homes\": ", json_incref(json_object_get(plan->parts, "homes")), to);
     put(",\n  \"workload\": ",
-        json_pack("{s:O, s:s*, s:O*, s:O*}", "exec", plan->program, "units", plan->units,
-                  "no_failover", plan->no_failover_tables, "tables", plan->only_tables),
+        json_pack("{s:O, s:s*, s:o*, s:O*, s:O*}", "exec", plan->program, "units", plan->units,
+                  "must_recover", plan->no_failover ? NULL : json_true(), "no_failover",
+                  plan->no_failover_tables, "tables", plan->only_tables),
         to);
     put(",\n  \"phases\": [\n    ", start_of(plan), to);
     put(next_phase, json_pack("{s:s, s:o}", "name", "before", "for", before_of(plan, seed)), to);

@@ -2829,6 +2829,29 @@ components:
             good: {type: integer, description: Their requests with an answer below 500.}
             bad: {type: integer, description: Those with a 5xx or without an answer.}
             client_errors: {type: integer, description: The good requests whose answer had a 4xx status.}
+        operations:
+          type: object
+          description: The users' operations, if the failover time comes from them.
+          required: [source, names]
+          properties:
+            source: {type: string, description: "`switch` or `program`."}
+            names:
+              type: array
+              description: At most 64, the most frequent first.
+              items:
+                type: object
+                required: [name, count, failed, rejected, unfinished, longest_wait, recovery, error]
+                properties:
+                  name: {type: string, description: "Such as `POST /orders/*`."}
+                  count: {type: integer, description: All its operations.}
+                  failed: {type: integer, description: Those that failed.}
+                  rejected: {type: integer, description: Those with an unusual 4xx.}
+                  unfinished: {type: integer, description: Those that were under way at the end.}
+                  longest_wait: {type: number, description: "In seconds, without the time before the first fault."}
+                  recovery:
+                    type: [number, "null"]
+                    description: Its longest, in seconds. 0 if it needed none, and null if one was not seen.
+                  error: {type: [string, "null"], description: That of its first failure after the first fault.}
         waits:
           description: Details of `failover` and `item_failover`. Null if no write was tried, or the journal has a gap.
           type: [object, "null"]
@@ -3949,6 +3972,7 @@ components:
         write_p50: {type: [number, "null"], description: "The median latency of writes in the worst Region, in s."}
         write_p99: {type: [number, "null"], description: Its 99th percentile. Only `compare` has these two.}
         assumed: {type: string, description: The round trips and the lag.}
+        estimated: {type: boolean, description: "Whether the failover time is estimated from writes, for lack of operations."}
         began: {type: boolean, description: Whether the run got as far as its outage.}
         exit_code: {type: integer, description: The run's exit code.}
         conclusion: {type: string, description: "The run's Result, or `warning` for a pass with a warning."}

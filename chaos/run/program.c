@@ -88,6 +88,7 @@ void program_tick(struct run *run)
     if (!run_has_program(run) || run->program_told || !workload_exited(run->workload, &code))
         return;
     run->program_told = true;
+    run->operations.exited_ns = run->loop.mono_ns;
     if (workload_never_began(run->workload) && !code_is_expected(run, true, code)) {
         run_fail(run, "the workload's program could not be started (exit code %d); %s says why",
                  code, run->program_log);

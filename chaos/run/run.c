@@ -214,7 +214,8 @@ static bool open_cluster(struct run *run, struct buf *error)
     address.port = 0;
     address_print(&address, run->door_address);
     run->door = door_open(&run->cluster, run->door_address, error);
-    if (run->door == NULL || !program_keep_journal(run, error))
+    if (run->door == NULL || !program_keep_journal(run, error) ||
+        !operations_file_create(run, error))
         return false;
     address.port = door_port(run->door);
     address_print(&address, run->door_address);
@@ -263,6 +264,7 @@ static void open_parts(struct run *run)
                                              .sandbox = sandbox_entry(run->cluster.sandbox),
                                              .cluster_key = cluster_auth_key(&run->cluster.auth),
                                              .output = run->program_log,
+                                             .operations = run->operations.path,
                                              .history = &run->evidence.history,
                                              .needs_door = needs_door,
                                              .context = run,
@@ -395,6 +397,7 @@ static void conclude(struct run *run)
         output_drop_data(&run->output);
     if (run->evidence.ended_ns == 0)
         run->evidence.ended_ns = uv_hrtime();
+    operations_file_conclude(run);
     outcome_judge(&run->evidence, uv_hrtime, &run->outcome);
     report_summarize(&run->outcome);
     report_write(&run->outcome, run->output.directory, &error);
@@ -492,6 +495,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     }
     output_close(&run->output, options->keep_data);
     signals_release();
+    operations_file_deinit(&run->operations);
     free(run->program_log);
     free(run->journal);
     plans_deinit(&run->plans);

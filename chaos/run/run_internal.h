@@ -26,6 +26,7 @@
 #include "chaos/run/output.h"
 #include "chaos/run/run.h"
 #include "chaos/verdict/judge/evidence_course.h"
+#include "chaos/verdict/operations/operation_reader.h"
 #include "chaos/workload/workload.h"
 
 #define RUN_SECOND_NS UINT64_C(1000000000)
@@ -99,6 +100,17 @@ struct old_owner {
     bool answered;
 };
 
+/* The file in which the program reports its operations. */
+struct operations_file {
+    char *path;          /* absolute; NULL: there is no program */
+    uint64_t stopped_ns; /* when the run stopped its load; 0: it has not */
+    uint64_t exited_ns;  /* when the program was seen to end by itself; 0: it has not */
+    /* What has been read so far, only while a phase waits for the first success. */
+    struct operation_reader reader;
+    struct operation_log log;
+    off_t offset;
+};
+
 struct run {
     const struct run_options *options;
     const struct scenario *scenario;
@@ -145,6 +157,7 @@ struct run {
     uint64_t journal_mark; /* of journal_seal */
     struct load load;
     struct progress progress;
+    struct operations_file operations;
     char *program_log;   /* where an exec workload's output goes; NULL: there is none */
     bool program_told;   /* that it has ended */
     char *journal;       /* the directory in which the door records the program; NULL: none */
@@ -238,6 +251,14 @@ void program_tick(struct run *run);
 void program_end(struct run *run);
 /* Says where its output is, and its end if it failed. */
 void program_conclude(const struct run *run);
+
+/* operations_file.c: of exec workloads; nothing of others. */
+bool operations_file_create(struct run *run, struct buf *error);
+/* Whether the program has reported a success that ended after this time. */
+bool operations_file_has_success(struct run *run, uint64_t since_ns);
+/* Reads the whole file into the evidence. Its operations replace those of the switch. */
+void operations_file_conclude(struct run *run);
+void operations_file_deinit(struct operations_file *file);
 
 /* program_tables.c: of exec workloads only. `living`: bits of the data Regions that run. */
 /* Before the scans: notes the program's tables in the evidence. */

@@ -256,7 +256,10 @@ void stage_enter(struct run *run, enum run_stage stage)
         progress_stage(run, "waiting for the last answers");
         program_tick(run);
         step_stop(run);
-        stacks_copy_log(run->cluster.stacks, 0, &run->evidence.user_log); /* the stop is no error */
+        /* End the users' history before their load, because the stop is no error. */
+        stacks_copy_logs(run->cluster.stacks, 0, &run->evidence.user_log,
+                         &run->evidence.operations);
+        run->operations.stopped_ns = run->loop.mono_ns;
         workload_stop(run->workload, on_drained, run);
         return;
     case STAGE_HOMES:

@@ -36,7 +36,9 @@ static void observe_load(struct run *run, struct engine_load *ret)
         traffic != NULL ? traffic_acknowledged_writes(traffic) : run->evidence.history.write_count;
     for (uint32_t i = 0; traffic != NULL && i < run->cluster.region_count; i++)
         ret->writes_in[i] = traffic_acknowledged_in(traffic, i);
-    ret->served = stacks_have_served(run->cluster.stacks, engine->phase_ns);
+    ret->served = run->stage == STAGE_PHASES && engine_phase(engine)->until.served &&
+                  (stacks_have_served(run->cluster.stacks, engine->phase_ns) ||
+                   operations_file_has_success(run, engine->phase_ns));
     if (engine_awaits_homes(engine, run->loop.mono_ns))
         ret->homes_written =
             home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);

@@ -215,8 +215,9 @@ static void await_load(struct engine *engine, const struct engine_input *input)
     enum engine_wait wait = load->program_ended ? WAIT_IN_VAIN : WAIT_PENDING;
     if (until->homes_written != 0)
         wait = load->homes_written;
-    else if (until->served ? load->served
-                           : count_writes(until, load) - engine->phase_writes >= until->writes)
+    else if ((until->served && load->served) ||
+             (until->writes != 0 &&
+              count_writes(until, load) - engine->phase_writes >= until->writes))
         wait = WAIT_MET;
     if (wait == WAIT_MET)
         next_phase(engine, input, false);

@@ -44,7 +44,7 @@ struct engine_faults {
 struct engine_load {
     uint64_t writes;                          /* acknowledged so far */
     uint64_t writes_in[SCENARIO_REGIONS_MAX]; /* likewise, of a program */
-    bool served; /* a user of the service has got a good response since `phase_ns` */
+    bool served;                    /* a user's operation has succeeded since `phase_ns` */
     enum engine_wait homes_written; /* likewise; needed only while engine_awaits_homes */
     bool program_ended;
     bool step_done;                       /* the command of ACTION_RUN_STEP has succeeded */

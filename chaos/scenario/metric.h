@@ -90,7 +90,7 @@
            PROGRAMS("only a program (`kind: exec`) sends a write again"),                          \
            "The calls that were sent again, and changed an item more than once")                   \
     METRIC(FAILOVER, "failover", TIME, BY_TABLE | TIMING, keyed, failover, EVERY_RUN,              \
-           "The failover time: the longest wait for an acknowledged write, in any Region",         \
+           "The failover time of the users' operations, or else the longest wait for a write",     \
            .option = "failover")                                                                   \
     METRIC(ITEM_FAILOVER, "item_failover", TIME, TIMING, run, item_failover, NO_SERVICE,           \
            "The failover time of the items whose last write was in the failed Region")             \
@@ -148,7 +148,7 @@
            .option = "routed")                                                                     \
     METRIC(FAILED_OVER, "failed_over", BOOL, BY_TABLE, keyed, failed_over,                         \
            PROGRAMS("only a program (`kind: exec`) chooses its Regions"),                          \
-           "Whether the program was seen to move its writes elsewhere while a Region was stopped") \
+           "Whether the program was seen to work again while a Region was stopped")                \
     METRIC(AT_RISK_COUNT, "at_risk_count", NUMBER, BY_TABLE, keyed, at_risk, EVERY_RUN,            \
            "The most acknowledged writes that no other Region had confirmed, before any outage",   \
            .option = "at-risk")                                                                    \
@@ -157,7 +157,10 @@
            .option = "at-risk")                                                                    \
     METRIC(SURVIVED, "survived", BOOL, 0, run, survived,                                           \
            PROGRAMS("only a program (`kind: exec`) can crash"),                                    \
-           "Whether the program did not crash, and went on writing until the faults were over")
+           "Whether the program did not crash, and went on working until the faults were over")    \
+    METRIC(FAILED_OPERATIONS, "failed_operations", NUMBER, TIMING, run, failed_operations,         \
+           PROGRAMS("only a program (`kind: exec`) has operations of users"),                      \
+           "The users' operations that failed")
 
 enum scenario_metric {
 #define METRIC(enumerator, ...) METRIC_##enumerator,

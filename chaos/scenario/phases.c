@@ -56,12 +56,15 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         reader_fail(reader, node,
                     "clients rest while a phase waits for equal Regions: give homes_written a "
                     "phase of its own");
-    if (until->served && reader->scenario->service.regions == 0)
-        reader_fail(reader, node_find(node, "served"), SERVICE_ABSENT);
+    if (until->served && reader->scenario->workload.kind != SCENARIO_EXEC &&
+        reader->scenario->service.regions == 0)
+        reader_fail(reader, node_find(node, "served"), "this needs a program (`kind: exec`)");
     if (until->served && others)
         reader_fail(reader, node, "give `served` a phase of its own");
     if (until->writes != 0 && (others || until->served))
         reader_fail(reader, node, "give `writes` a phase of its own");
+    if (until->served && reader->scenario->service.regions == 0)
+        until->writes = 1; /* the program may report no operations */
     if (until->regions != 0 &&
         (until->writes == 0 || reader->scenario->workload.kind != SCENARIO_EXEC))
         reader_fail(reader, node_find(node, "regions"), "this needs `writes`, and a program");

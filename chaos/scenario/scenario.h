@@ -244,6 +244,7 @@ struct scenario_workload {
     struct scenario_mix mix;
     struct scenario_texts tables;      /* EXEC: names of those that are judged; none: all are */
     struct scenario_texts no_failover; /* EXEC: tables that `failed_over` leaves out */
+    bool must_recover;                 /* EXEC: the operations, within each outage */
     const char *const *exec;           /* EXEC: program and arguments, NULL at the end; else NULL */
 };
 
@@ -299,7 +300,7 @@ struct scenario_until {
     bool converged;        /* all Regions hold the same and have nothing to send (eventual mode) */
     bool caught_up;        /* every member serves and has applied all (strong mode) */
     bool leaders;          /* every group has a serving leader (strong mode) */
-    bool served;           /* a user of the service gets a good answer in the phase */
+    bool served;           /* an operation succeeds in the phase, or `writes` is met */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
     uint64_t writes;       /* so many are acknowledged in the phase */
     uint8_t regions;       /* bits: only their writes count; 0: all do */

@@ -250,6 +250,8 @@ bool workload_start_command(const struct workload *workload, const char *const *
     build(workload, &environment);
     if (lost != NULL)
         set(&environment, "TIDEMARK_LOST", lost);
+    if (argv == workload->settings->exec && workload->config.operations != NULL)
+        set(&environment, "TIDEMARK_OPERATIONS", workload->config.operations);
     const struct program_supervisor_config config = {.argv = (char *const *)(uintptr_t)argv,
                                                      .environment = environment.at,
                                                      .output = fd,

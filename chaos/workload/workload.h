@@ -35,6 +35,7 @@ struct workload_config {
     const char *cluster_key; /* under --auth: for the requests of the workload itself; else NULL */
     const char *output;      /* EXEC: the file that takes what the program prints; NULL: ours
                                 (standard error) */
+    const char *operations;  /* EXEC: the value of TIDEMARK_OPERATIONS; may be NULL */
     uint64_t output_max;     /* of that file; 0: SUPERVISOR_OUTPUT_MAX */
     struct history *history; /* what is over is appended */
     uint64_t seed;

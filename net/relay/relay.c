@@ -318,8 +318,8 @@ static enum stage step_idle(struct pair *pair)
     if (request->refusal != NULL)
         return refuse(pair, request->refusal);
     pair->result =
-        (struct relay_result){request->target, RELAY_UNDER_WAY, .began_ns = relay->loop->mono_ns,
-                              .heard_ns = relay->loop->mono_ns};
+        (struct relay_result){request->target, RELAY_UNDER_WAY, request->tag,
+                              .began_ns = relay->loop->mono_ns, .heard_ns = relay->loop->mono_ns};
     if (request->target != kept)
         close_server(pair);
     if (pair->server == NULL && request->target->way != RELAY_CUT)

@@ -30,6 +30,7 @@ struct relay_request {
     /* At first the target to which the client is still connected, or NULL. The owner sets it. */
     struct relay_target *target;
     uint32_t note;       /* the owner's; it lasts as long as the connection */
+    uint16_t tag;        /* the owner's; the request's result has it too */
     bool last;           /* the owner wants the connection closed after the answer */
     const char *refusal; /* the owner's, in place of a target: the text of a 400 */
 };
@@ -45,6 +46,7 @@ enum relay_end {
 struct relay_result {
     struct relay_target *target;
     enum relay_end end;
+    uint16_t tag;
     int status;        /* 0: no answer has begun */
     bool endless;      /* the answer is a stream of server-sent events */
     bool sized;        /* it has a Content-Length, and so is no stream */

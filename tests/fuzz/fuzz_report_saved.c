@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Saved runs: any lines are refused with a reason or become an outcome that can be judged, drawn
- * and saved again to the same lines. Lines that begin with {"kind" are operations. The others are
- * events, or remains after the first empty line. */
+ * and saved again to the same lines. Lines that begin with {"kind" are of the history, and those
+ * with {"start_ns" are users' operations. The others are events, or remains after an empty line. */
 
 #include "chaos/verdict/report/record/saved.h"
 #include "chaos/verdict/report/report.h"
@@ -28,7 +28,9 @@ static bool read_all(struct saved_reader *reader, struct bytes left)
         struct bytes line = bytes_make(left.at, len);
         bool operation = bytes_starts_with(line, bytes_literal("{\"kind\""));
         final |= len == 0 && reader->begun;
+        bool of_user = reader->begun && bytes_starts_with(line, bytes_literal("{\"start_ns\""));
         bool fits = operation && !reader->begun ? false
+                    : of_user                   ? saved_operation_read(reader, line, &why)
                     : final     ? len == 0 || saved_final_state_read(reader, line, &why)
                     : operation ? saved_history_read(reader, line, &why)
                                 : saved_event_read(reader, line, &why);
@@ -49,6 +51,7 @@ static void write_all(const struct evidence *evidence, struct saved_sink *to)
 {
     saved_events_write(evidence, to);
     saved_history_write(evidence, to);
+    operation_lines_write(evidence, to);
     buf_append_u8(&to->to, '\n');
     saved_final_state_write(evidence, to);
 }

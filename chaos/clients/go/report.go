@@ -142,7 +142,7 @@ func (f Figures) AtRiskAge() time.Duration {
 	return durationOf(f.Figure("at_risk_seconds"))
 }
 
-// Failover returns the longest wait for a successful write, or [Never]. Of a range, it returns the upper bound.
+// Failover returns the failover time, or [Never]. Of a range, it returns the upper bound.
 func (f Figures) Failover() time.Duration {
 	f.t.Helper()
 	return durationOf(f.Figure("failover_at_most"))

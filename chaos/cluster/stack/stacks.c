@@ -261,6 +261,8 @@ void stacks_reset(struct stacks *stacks)
     stacks->quiet = false;
     switch_end_checks(stacks);
     user_log_deinit(&stacks->log);
+    operation_log_deinit(&stacks->operations);
+    buf_deinit(&stacks->name);
     stacks_each(stack, stacks)
         copy_kill(stack);
     stacks_each(stack, stacks) {

@@ -12,6 +12,7 @@
 #include "chaos/base/os/program_supervisor.h"
 #include "chaos/cluster/cluster.h"
 #include "chaos/verdict/history/user_log.h"
+#include "chaos/verdict/operations/operation_log.h"
 #include "net/relay/relay.h"
 
 struct exec_cluster;
@@ -97,8 +98,9 @@ const char *stacks_url(const struct stacks *stacks);
 json_t *stacks_describe(struct stacks *stacks, uint32_t seconds);
 json_t *stack_describe(const struct stack *stack);
 bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns);
-/* Fills an empty log, as user_log_copy does, and adds the requests that wait. */
-void stacks_copy_log(struct stacks *stacks, uint64_t since_ns, struct user_log *to);
+/* Fills two empty logs with what has happened from since_ns on, and with the requests that wait. */
+void stacks_copy_logs(struct stacks *stacks, uint64_t since_ns, struct user_log *log,
+                      struct operation_log *operations);
 
 /* The Region's routing control: "On" or "Off". NULL: it has no copy. The cluster has a service. */
 const char *stacks_control_state(const struct region_process *region);

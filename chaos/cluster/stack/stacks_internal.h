@@ -32,6 +32,9 @@ struct stacks {
     uint8_t logged[4]; /* the sets of Regions that the log has as healthy, on, routed and up */
     bool quiet;
     struct user_log log;
+    struct operation_log operations;
+    struct buf name;    /* of the latest request */
+    uint64_t began_ns;  /* of both logs */
     uint64_t served_ns; /* of the last good answer */
 };
 

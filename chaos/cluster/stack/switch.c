@@ -2,8 +2,10 @@
 /* The switch: the one port of a service's users. It gives the model of routing.h its health checks
  * and routing controls, sends each request where the model says, and logs what came of it. */
 
+#include "chaos/base/text/text_output.h"
 #include "chaos/cluster/stack/stacks_internal.h"
 #include "chaos/verdict/history/items.h"
+#include "chaos/verdict/operations/naming.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 
@@ -145,8 +147,10 @@ static void on_check_timer(uv_timer_t *timer)
 
 void switch_begin(struct stacks *stacks)
 {
-    routing_init(&stacks->routing, stacks->settings, now_of(stacks));
+    stacks->began_ns = now_of(stacks);
+    routing_init(&stacks->routing, stacks->settings, stacks->began_ns);
     user_log_deinit(&stacks->log);
+    operation_log_deinit(&stacks->operations);
     stacks_each(stack, stacks) {
         stack->good = stack->bad = 0;
         log_changes(stack, true);
@@ -195,6 +199,9 @@ static void on_request(void *context, struct relay_request *request)
         request->target = &stack->target;
     request->last = request->target != &stack->target;
     request->note = user.len > 0 ? UINT32_MAX : home;
+    buf_reset(&stacks->name);
+    naming_print_request(request->head, &stacks->name);
+    request->tag = operation_texts_add(&stacks->operations.names, buf_view(&stacks->name));
 }
 
 /* Whether a user who leaves was waiting for the rest of the answer. Others want only its head, or
@@ -248,6 +255,38 @@ static uint64_t wait_ns(const struct stack *stack, const struct relay_result *re
     return ns;
 }
 
+/* Makes the operation of a request that has made its user wait for `ns`, until now. */
+static struct operation operation_of(const struct stack *stack, const struct relay_result *result,
+                                     enum operation_outcome outcome, uint64_t ns)
+{
+    const struct stacks *stacks = stack->stacks;
+    const uint64_t now_ns = stacks->loop->mono_ns;
+    /* A request from before a reset has the number of a name that is gone. */
+    bool is_named = result->began_ns > stacks->began_ns;
+    struct operation operation =
+        operation_make(outcome, now_ns - ns, now_ns, is_named ? result->tag : 0);
+    operation.region = stack_index(stack) & 15u;
+    return operation;
+}
+
+static void log_operation(const struct stack *stack, const struct relay_result *result,
+                          enum user_kind kind, uint64_t ns)
+{
+    struct operation_log *log = &stack->stacks->operations;
+    struct operation operation = operation_of(stack, result,
+                                              user_is_bad(kind)           ? OPERATION_FAILED
+                                              : kind == USER_LEFT         ? OPERATION_LEFT
+                                              : kind == USER_CLIENT_ERROR ? OPERATION_REJECTED
+                                                                          : OPERATION_OK,
+                                              ns);
+    if (kind == USER_FAILED)
+        operation.error = operation_texts_add(
+            &log->errors, bytes_text(text_phrase("status %d", result->status).text));
+    else if (!user_is_good(kind))
+        operation.error = operation_texts_add(&log->errors, bytes_literal("no whole response"));
+    operation_log_roll(log, operation);
+}
+
 /* A stream that breaks was good until it fell silent. */
 static void on_ended(void *context, const struct relay_result *result)
 {
@@ -266,29 +305,42 @@ static void on_ended(void *context, const struct relay_result *result)
                   : kind == USER_FAILED || result->sized ? now_ns - result->began_ns
                                                          : silence_ns(stack, result, now_ns);
     user_log_add(&stacks->log, kind, stack_index(stack), now_ns - ns, now_ns);
+    log_operation(stack, result, kind, ns);
 }
 
-static void add_waiting(void *log, const struct relay_result *result)
+struct logs {
+    struct user_log *users;
+    struct operation_log *operations;
+};
+
+static void add_waiting(void *context, const struct relay_result *result)
 {
+    const struct logs *logs = context;
     const struct stack *stack = container_of(result->target, struct stack, target);
     uint64_t now_ns = stack->stacks->loop->mono_ns;
     uint64_t ns = silence_ns(stack, result, now_ns);
     numbers_raise(&ns, wait_ns(stack, result));
     if (stack->state == COPY_PAUSED || ns >= USER_PATIENCE_NS)
-        user_log_add(log, USER_WAITING, stack_index(stack), now_ns - ns, now_ns);
+        user_log_add(logs->users, USER_WAITING, stack_index(stack), now_ns - ns, now_ns);
+    (void)operation_log_add(logs->operations,
+                            operation_of(stack, result, OPERATION_UNFINISHED, ns));
 }
 
-void stacks_copy_log(struct stacks *stacks, uint64_t since_ns, struct user_log *to)
+void stacks_copy_logs(struct stacks *stacks, uint64_t since_ns, struct user_log *log,
+                      struct operation_log *operations)
 {
     if (stacks == NULL)
         return;
     loop_update_time(stacks->loop);
-    user_log_copy(&stacks->log, since_ns, to);
-    relay_visit(stacks->relay, add_waiting, to);
+    user_log_copy(&stacks->log, since_ns, log);
+    operation_log_copy(&stacks->operations, since_ns, operations);
+    operations->source = OPERATIONS_OF_SWITCH;
+    operations->stopped_ns = stacks->loop->mono_ns;
+    relay_visit(stacks->relay, add_waiting, &(struct logs){log, operations});
     uint8_t healthy = 0;
     stacks_each(stack, stacks)
         healthy |= (uint8_t)(!stack->failing << stack_index(stack));
-    to->moving = routing_is_moving(&stacks->routing, healthy);
+    log->moving = routing_is_moving(&stacks->routing, healthy);
 }
 
 bool switch_open(struct stacks *stacks, struct buf *error)

@@ -150,6 +150,7 @@ static void end_early(struct evidence *evidence, uint64_t until_ns)
         evidence->later_sample_count++;
     }
     user_log_cut(&evidence->user_log, until_ns);
+    operation_log_cut(&evidence->operations, until_ns);
     evidence->fault_count = faults;
     evidence->event_count = events;
     evidence->leader_gap_count = gaps;
@@ -369,7 +370,8 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     for (uint32_t i = 0; i < record->leader_gap_count; i++)
         evidence_add_leader_gap(evidence, record->leader_gaps[i]);
     groups_note_open_gaps(watch_groups(config->watch), evidence);
-    stacks_copy_log(config->control->cluster->stacks, evidence->began_ns, &evidence->user_log);
+    stacks_copy_logs(config->control->cluster->stacks, evidence->began_ns, &evidence->user_log,
+                     &evidence->operations);
 
     /* The replica history needs all losses to explain its tables. The judge gets those of the span.
      */

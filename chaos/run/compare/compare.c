@@ -152,6 +152,7 @@ json_t *compare_folders(const char *const *folders, uint32_t count, const char *
     }
     json_t *differences = find_differences(settings);
     describe_differences(differences, folders, remarks);
+    comparison_mark_estimates(rows, &remarks);
     return json_pack("{si,so,sO,ss,sO,so}", "version", COMPARISON_VERSION, "title",
                      text_json_new(title != NULL ? title : "Comparison"), "rows", rows, "footnote",
                      "This is no verdict: short failover times vary tenfold between runs.",

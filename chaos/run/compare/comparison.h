@@ -37,6 +37,8 @@ json_t *compare_folders(const char *const *folders, uint32_t count, const char *
 
 /* ---- verdict.c ---- */
 
+/* Adds a remark if some failover time is only an estimate. */
+void comparison_mark_estimates(const json_t *rows, json_t **remarks);
 /* Adds the verdict, the findings and the remarks to a comparison with `rows` and `settings`. */
 enum outcome_exit comparison_conclude(json_t *comparison, bool interrupted);
 

@@ -96,7 +96,8 @@ void comparison_page(json_t *comparison, const char *base, struct buf *to)
             banner.tone, banner.word, json_get_text(comparison, "verdict"));
     put_table(&page, "Outages", rows, base);
     page_put(&page,
-             "<p class=\"muted legend\">Failover: the longest wait for a write. Lost or stranded: "
+             "<p class=\"muted legend\">Failover: the time until the users' operations worked "
+             "again, or their longest wait. Lost or stranded: "
              "writes that only a dead Region had, and the oldest one's age; they return unless its "
              "data is destroyed. Overwritten: replaced by a write that had not seen them. %s</p>\n",
              json_get_text_or(comparison, "footnote", ""));

@@ -170,7 +170,7 @@ static const char *threshold_advice(const struct outcome *outcome, enum scenario
         return "Let the health check fail in this outage, and sooner. The run's page shows when "
                "the users moved.";
     if (metric == METRIC_FAILOVER && hung != NULL && hung->connect)
-        return note_rows[NOTE_CONNECT_HUNG].advice;
+        return "Give each client a short connect timeout.";
     return metric == METRIC_FAILOVER || metric == METRIC_TAKEOVER ? outage->remedy : NULL;
 }
 
@@ -178,10 +178,17 @@ static const char *threshold_advice(const struct outcome *outcome, enum scenario
 static const struct history_op *find_hung(const struct outcome *outcome)
 {
     const struct failover_wait *wait = &outcome->failover.time.least;
+    const struct operation *slowest = &outcome->operations.figures.slowest;
+    struct user_span span = {wait->from.at_ns, wait->to.at_ns};
+    uint64_t ns = wait->ns;
+    if (outcome->evidence->operations.source == OPERATIONS_OF_PROGRAM) {
+        span = (struct user_span){slowest->start_ns, slowest->end_ns};
+        ns = outcome->operations.figures.least_ns;
+    }
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
-        if (op->return_ns > wait->from.at_ns && op->invoke_ns < wait->to.at_ns &&
-            op->return_ns > op->invoke_ns + wait->ns / 2)
+        if (op->return_ns > span.from_ns && op->invoke_ns < span.to_ns &&
+            op->return_ns > op->invoke_ns + ns / 2)
             return op;
     }
     return NULL;
@@ -220,6 +227,9 @@ static void add_doubt(struct reason *reason, const struct outcome *outcome)
             return;
         }
     }
+    json_each(note, outcome->notes)
+        if (note_has(note, "topics", "operations") && note_has(note, "label", "Unsure"))
+            add_note(reason, note);
 }
 
 /* An error of the run, or a crash of the program, explains all that follows. */
@@ -265,6 +275,19 @@ static bool has_used_endpoint(const struct history *history)
     return false;
 }
 
+/* Whether the estimate has met a threshold that the span of the bad requests exceeds. */
+static bool has_outlasting_errors(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        const struct scenario_expect *expect = outcome->expects[i].expect;
+        if (expect->metric == METRIC_FAILOVER && outcome->exit == OUTCOME_PASS &&
+            outcome_is_estimate(outcome) &&
+            !scenario_expect_holds(expect, (double)outcome->failover.error_span_ns))
+            return true;
+    }
+    return false;
+}
+
 static json_t *warnings_of(const struct outcome *outcome, const struct row_outage *outage)
 {
     json_t *warnings = json_array();
@@ -285,6 +308,10 @@ static json_t *warnings_of(const struct outcome *outcome, const struct row_outag
         else if (outcome->warned && note_has(note, "part", "verdict") &&
                  !note_has(note, "code", "warned") && !note_has(note, "code", "caveats"))
             json_array_append_new(warnings, sentence_of(json_get_text(note, "text")));
+    if (has_outlasting_errors(outcome))
+        json_array_append_new(
+            warnings, json_string("Requests kept failing for longer than --failover allows, so the "
+                                  "estimate may be too low. Report your operations."));
     if (outage->fails_connects && outcome->evidence->fault_count > 0 &&
         !has_used_endpoint(&outcome->history))
         json_array_append_new(
@@ -398,6 +425,7 @@ static json_t *row_of(struct outcome *outcome, const char *folder, const struct 
                       lost_cell(outcome, outage).text, "overwritten",
                       range_text(METRIC_LOST_UPDATES, measure(outcome, METRIC_LOST_UPDATES)).text,
                       "check", check_cell(outcome)));
+    json_object_set_new(row, "estimated", json_boolean(outcome_is_estimate(outcome)));
     if (outage != NULL) {
         add_verdict(outcome, outage, folder, row);
         return row;

@@ -57,6 +57,19 @@ static void add_finding(json_t *findings, json_t *row)
     json_array_insert_new(findings, place, finding);
 }
 
+void comparison_mark_estimates(const json_t *rows, json_t **remarks)
+{
+    json_each(row, rows) {
+        if (!json_get_flag(row, "estimated"))
+            continue;
+        overview_add(
+            remarks, "plain", "Estimate",
+            "The program reported no operations, so its failover times are estimated from "
+            "its writes alone. To measure them, report operations in TIDEMARK_OPERATIONS.");
+        return;
+    }
+}
+
 static void add_remarks(json_t *comparison)
 {
     json_t *remarks = NULL, *warned cleanup(json_decrefp) = json_object();
@@ -77,6 +90,7 @@ static void add_remarks(json_t *comparison)
                  *thresholds != 0 ? thresholds
                                   : "None. Add your objectives, such as --failover 5s --rpo 2s.");
     overview_add(&remarks, "plain", "Assumed", setup);
+    comparison_mark_estimates(json_object_get(comparison, "rows"), &remarks);
     json_each_member(warning, names, warned) {
         char *text cleanup(text_release) = text_new("%s: %s", json_string_value(names), warning);
         overview_add(&remarks, "warning", "Warning", text);

@@ -29,6 +29,15 @@ void user_log_copy(const struct user_log *from, uint64_t since_ns, struct user_l
     to->forgotten_ns = from->forgotten_ns > since_ns ? from->forgotten_ns : 0;
 }
 
+uint32_t user_log_find(const struct user_log *log, uint64_t at_ns)
+{
+    uint32_t first = 0;
+    for (uint32_t step = USER_ROWS_MAX; step > 0; step /= 2)
+        if (first + step < log->count && log->rows[first + step].to_ns + USER_BIN_NS < at_ns)
+            first += step;
+    return first;
+}
+
 /* Users were moving at that time if the routes changed next without a new cause. */
 void user_log_cut(struct user_log *log, uint64_t until_ns)
 {

@@ -34,6 +34,7 @@
 enum user_kind { USER_KINDS(USER_ENUMERATOR) USER_KIND_COUNT };
 
 #define USER_PATIENCE_NS UINT64_C(1000000000)
+#define USER_QUICK_NS UINT64_C(250000000)
 #define USER_BIN_NS UINT64_C(100000000)
 enum { USER_ROWS_MAX = 1 << 20 };
 
@@ -87,6 +88,8 @@ void user_log_add(struct user_log *log, enum user_kind kind, uint8_t region, uin
                   uint64_t to_ns);
 /* Fills an empty log with the rows from since_ns on, and the changes that still held then. */
 void user_log_copy(const struct user_log *from, uint64_t since_ns, struct user_log *to);
+/* Returns an index before which all rows ended earlier than this time. */
+uint32_t user_log_find(const struct user_log *log, uint64_t at_ns);
 /* Drops the rows of a copy that began after this time. */
 void user_log_cut(struct user_log *log, uint64_t until_ns);
 

@@ -33,6 +33,7 @@ void evidence_deinit(struct evidence *evidence)
 {
     incidents_deinit(&evidence->incidents);
     user_log_deinit(&evidence->user_log);
+    operation_log_deinit(&evidence->operations);
     history_deinit(&evidence->history);
     history_deinit(&evidence->unjudged.history);
     arena_deinit(&evidence->arena);

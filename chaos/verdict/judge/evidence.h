@@ -26,6 +26,7 @@
 #include "chaos/verdict/judge/gap.h"
 #include "chaos/verdict/judge/proven_losses.h"
 #include "chaos/verdict/judge/routing.h"
+#include "chaos/verdict/operations/operation_log.h"
 #include "conflict/base/arena.h"
 
 /* A phase as it came to pass. */
@@ -301,9 +302,10 @@ struct evidence {
 
     struct evidence_homes homes;
     struct user_log user_log;
-    struct incidents incidents; /* with `--until`, also those after the span */
-    struct evidence_triggers {  /* changes, over all Lambda functions, at the end of a run */
-        bool counted, partial;  /* partial: `never` may be too low */
+    struct operation_log operations; /* releases up to 0.6.0 saved none, not even of a service */
+    struct incidents incidents;      /* with `--until`, also those after the span */
+    struct evidence_triggers {       /* changes, over all Lambda functions, at the end of a run */
+        bool counted, partial;       /* partial: `never` may be too low */
         uint64_t twice, never, lost;
         bool left_out; /* a template's trigger was not made, so all counts are lower bounds */
         uint64_t perhaps_twice, perhaps_lost; /* further ones, which are in doubt */

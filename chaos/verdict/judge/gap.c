@@ -26,7 +26,9 @@ _Static_assert(SCENARIO_METRIC_COUNT <= 64, "a set of measurements is a word");
 #define AT_RISK (ONLY(AT_RISK_COUNT) | ONLY(AT_RISK_TIME))
 #define HOMES (ONLY(STRAYS) | ONLY(ROUTED) | ONLY(TAKEOVER) | ONLY(FAILBACK))
 #define TRIGGERS (ONLY(HANDLED_TWICE) | ONLY(NEVER_HANDLED) | ONLY(HANDLED_LOST))
-#define PROGRAM (ONLY(EXIT_CODE) | ONLY(SURVIVED) | ONLY(USER_OUTAGE) | ONLY(USER_ERROR_RATE))
+#define USERS (ONLY(USER_OUTAGE) | ONLY(USER_ERROR_RATE) | ONLY(FAILED_OPERATIONS))
+#define PROGRAM (ONLY(EXIT_CODE) | ONLY(SURVIVED) | USERS)
+#define OF_OPERATIONS (USERS | ONLY(FAILOVER) | ONLY(FAILED_OVER))
 
 #define NOT_OF_JOURNAL (REPLICAS | AT_RISK | HOMES | TRIGGERS | PROGRAM)
 /* This names each measurement, so that a new one is intact under no gap until it is added here. */
@@ -37,7 +39,8 @@ _Static_assert(SCENARIO_METRIC_COUNT <= 64, "a set of measurements is a word");
  * the write that ended it may lie in the gap. */
 #define ONLY_GROW                                                                                  \
     (MISSING_WRITES | FINDINGS | TRIGGERS | ONLY(STRAYS) | ONLY(STALE_READS) | ONLY(WRITES) |      \
-     ONLY(CONFLICTS) | ONLY(BOTH_WROTE) | ONLY(LAG) | ONLY(PHANTOMS) | ONLY(ZOMBIES))
+     ONLY(CONFLICTS) | ONLY(BOTH_WROTE) | ONLY(LAG) | ONLY(PHANTOMS) | ONLY(ZOMBIES) |             \
+     ONLY(FAILED_OPERATIONS))
 #define LOST_COUNTS (ONLY(RPO_COUNT) | ONLY(RPO_ITEMS) | ONLY(MISSING))
 #define FAILOVER_TIMES (ONLY(FAILOVER) | ONLY(ITEM_FAILOVER))
 #define OF_ERRORS (ONLY(ERROR_SPAN) | ONLY(UNRETRIED) | ONLY(ERROR_RATE))
@@ -62,13 +65,13 @@ static const struct {
     [GAP_BODIES_UNREAD] = {.intact = ALL_BUT(WAITS | TRAFFIC)},
     [GAP_CALLS_UNSEEN] = {.intact = ALL_BUT(WAITS | TRAFFIC) | ONLY(FAILED_OVER)},
     [GAP_FAULTS_UNSEEN] = {.intact = ALL_BUT(WAITS | TRAFFIC)},
+    [GAP_OPERATIONS_UNREAD] = {.intact = ALL_BUT(OF_OPERATIONS)},
     [GAP_OWN_PORT] = NO_UPPER_BOUND(OF_FAILURES),
     [GAP_NOT_CONNECTED] = {.intact = ALL_BUT(OF_ERRORS), .keep_least = OF_ERRORS},
-    [GAP_PROXY_FAULT] = NO_UPPER_BOUND(OF_FAILURES | ONLY(USER_OUTAGE)),
+    [GAP_PROXY_FAULT] = NO_UPPER_BOUND(OF_FAILURES | ONLY(USER_OUTAGE) | ONLY(FAILED_OPERATIONS)),
     [GAP_PROXY_DELAY] = {.intact = ALL_BUT(FAILOVER_TIMES), .bounded = FAILOVER_TIMES},
     [GAP_STOPS_MISSED] = NO_UPPER_BOUND(FAILOVER_TIMES),
-    [GAP_REGION_BYPASSED] =
-        NO_UPPER_BOUND(ONLY(FAILOVER) | ONLY(USER_OUTAGE) | ONLY(USER_ERROR_RATE)),
+    [GAP_REGION_BYPASSED] = NO_UPPER_BOUND(ONLY(FAILOVER) | USERS),
     [GAP_TABLE_UNREADABLE] = {.intact = ALL_BUT(LOST | ONLY(LOST_OTHER) | ONLY(MISSING))},
     [GAP_TABLE_UNTRACED] = {.intact = ALL_BUT(MISSING_WRITES | FINDINGS)},
     [GAP_TABLE_EMPTIED] = {.intact = ALL_BUT(LOST | ONLY(MISSING))},
@@ -127,6 +130,19 @@ struct range gaps_widen_table(const struct gaps *gaps, const char *table,
             range = range_unknown(RANGE_GAP);
         range.why = RANGE_GAP;
         range.gap = first;
+    }
+    return range;
+}
+
+struct range gaps_widen_reported(const struct gaps *gaps, enum scenario_metric metric,
+                                 struct range range)
+{
+    for (uint32_t i = 0; i < gaps->count; i++) {
+        enum gap_kind kind = gaps->at[i].kind;
+        if (!(OF_OPERATIONS >> metric & 1) || kind == GAP_CUT_SHORT || kind == GAP_FAULTS_UNSEEN ||
+            kind == GAP_OPERATIONS_UNREAD || kind == GAP_STOPS_MISSED ||
+            kind == GAP_REGION_BYPASSED)
+            range = gaps_widen(&(struct gaps){&gaps->at[i], 1, 1}, metric, range);
     }
     return range;
 }

@@ -11,14 +11,15 @@
 #include "conflict/base/array.h"
 
 enum gap_kind {
-    GAP_CUT_SHORT,       /* a failure of the run stopped the load before the phases were over */
-    GAP_KEYS_UNSAVED,    /* an earlier release saved such a run without its tables' key names */
-    GAP_JOURNAL,         /* rows are missing, or were too many to judge */
-    GAP_FORGOTTEN,       /* the cluster no longer remembers the start of the span */
-    GAP_FAILURE_KEYLESS, /* a failed write lacks its keys, so its retry cannot be found */
-    GAP_BODIES_UNREAD,   /* the same for requests that the front door refused unread */
-    GAP_CALLS_UNSEEN,    /* calls to DAX may have failed without a row */
-    GAP_FAULTS_UNSEEN,   /* there were more faults than the evidence holds */
+    GAP_CUT_SHORT,         /* a failure of the run stopped the load before the phases were over */
+    GAP_KEYS_UNSAVED,      /* an earlier release saved such a run without its tables' key names */
+    GAP_JOURNAL,           /* rows are missing, or were too many to judge */
+    GAP_FORGOTTEN,         /* the cluster no longer remembers the start of the span */
+    GAP_FAILURE_KEYLESS,   /* a failed write lacks its keys, so its retry cannot be found */
+    GAP_BODIES_UNREAD,     /* the same for requests that the front door refused unread */
+    GAP_CALLS_UNSEEN,      /* calls to DAX may have failed without a row */
+    GAP_FAULTS_UNSEEN,     /* there were more faults than the evidence holds */
+    GAP_OPERATIONS_UNREAD, /* some lines of the program's file of operations */
 
     GAP_OWN_PORT,        /* a stopped Region had clients whose failures the journal lacks */
     GAP_NOT_CONNECTED,   /* calls may have failed at an endpoint that was unreachable */
@@ -78,6 +79,10 @@ struct range gaps_widen_table(const struct gaps *gaps, const char *table,
                               enum scenario_metric metric, struct range range);
 /* Widens a service's failover time. The switch measures it, so it survives a gap in the journal. */
 struct range gaps_widen_service(const struct gaps *gaps, struct range failover);
+/* Widens a range in a run whose program has reported its operations. These show the users' times
+ * from end to end, so most gaps in Tidemark's own view leave them intact. */
+struct range gaps_widen_reported(const struct gaps *gaps, enum scenario_metric metric,
+                                 struct range range);
 
 static inline struct range gaps_widen(const struct gaps *gaps, enum scenario_metric metric,
                                       struct range range)

@@ -360,7 +360,9 @@ void outcome_judge(const struct evidence *evidence, uint64_t (*now_ns)(void), st
     measure_service(outcome);
     measure_paused_regions(outcome);
     measure_homes(outcome);
+    measure_operations(outcome);
     measure_users(outcome);
+    measure_operations_outages(outcome);
     measure_weak_order(outcome);
     judge_thresholds(outcome);
 }

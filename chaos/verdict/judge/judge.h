@@ -28,6 +28,8 @@ bool judge_is_incomplete(const struct outcome *outcome);
 bool judge_needs_complete(const struct outcome *outcome);
 /* Whether a live report has neither a write nor a user's request to judge by. */
 bool judge_is_empty(const struct outcome *outcome);
+/* Whether a pass is ruled out, because operations are unread or have not recovered in time. */
+bool judge_doubts_operations(const struct outcome *outcome);
 /* The result of thresholds and checks together, which JSON has as `result`. It is a run's verdict.
  */
 enum outcome_exit judge_with_checks(const struct outcome *outcome);
@@ -51,6 +53,8 @@ uint64_t judge_unwritten_homes(const struct outcome *outcome);
 
 /* judge_journal.c, for a workload that is a program. */
 void judge_journal(const struct outcome *outcome, struct verdict *ret);
+/* Whether there are operations, and the program has read without trying to write. */
+bool judge_only_reads(const struct outcome *outcome);
 /* Whether the run is unknown because no write of the program is known to be acknowledged. */
 bool judge_saw_no_write(const struct outcome *outcome);
 /* False: the journal is whole and has no acknowledged write, and none went past the front door. */

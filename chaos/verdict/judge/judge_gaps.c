@@ -130,6 +130,8 @@ void judge_gaps(struct outcome *outcome)
     add_if(tally->unread > 0, outcome, (struct gap){GAP_BODIES_UNREAD, .count = tally->unread});
     add_event(outcome, EVIDENCE_AWS_UNSEEN, GAP_CALLS_UNSEEN);
     add_event(outcome, EVIDENCE_FAULTS_UNSEEN, GAP_FAULTS_UNSEEN);
+    add_if(evidence->operations.unread.count > 0, outcome,
+           (struct gap){GAP_OPERATIONS_UNREAD, .count = evidence->operations.unread.count});
     add_tables(outcome);
     add_if(outcome->missing.self_refused > 0, outcome,
            (struct gap){GAP_SELF_REFUSED, .count = outcome->missing.self_refused});

@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A program that wrote nothing has shown nothing, so its run is unknown and not a pass. */
+/* A program that wrote nothing has shown nothing, so its run is unknown and not a pass. But reads
+ * are enough if the operations show what they did for users. */
 
 #include <inttypes.h>
 
@@ -7,10 +8,23 @@
 #include "chaos/verdict/judge/measure.h"
 #include "conflict/base/alloc.h"
 
-/* Whether the scenario has a limit of `writes`, and all such limits allow 0. */
-static bool allows_no_write(const struct scenario *scenario)
+bool judge_only_reads(const struct outcome *outcome)
 {
-    bool limited = false;
+    const struct journal_tally *tally = &outcome->evidence->tally;
+    if (!outcome_has_operations(outcome) || tally->good == 0 || judge_may_have_written(outcome) ||
+        tally->doubtful + tally->mistakes + tally->left_out > 0)
+        return false;
+    for (uint32_t i = 0; i < outcome->history.count; i++)
+        if (failover_is_write(&outcome->history.ops[i]))
+            return false;
+    return true;
+}
+
+/* Whether no threshold on `writes` forbids 0, and there is one unless the operations only read. */
+static bool allows_no_write(const struct outcome *outcome)
+{
+    const struct scenario *scenario = outcome->scenario;
+    bool limited = judge_only_reads(outcome);
     for (uint32_t i = 0; i < scenario->expect.count; i++) {
         const struct scenario_expect *expect = &scenario->expect.at[i];
         if (expect->metric == METRIC_WRITES && !scenario_expect_holds(expect, 0))
@@ -28,7 +42,7 @@ bool judge_saw_no_write(const struct outcome *outcome)
         (evidence->ongoing && evidence->direct_writes > 0))
         return false;
     bool all_refused = tally->requests > 0 && tally->good == 0;
-    return !evidence->has_journal || all_refused || !allows_no_write(outcome->scenario);
+    return !evidence->has_journal || all_refused || !allows_no_write(outcome);
 }
 
 /* Strong tables have no log numbers, but their items are evidence too. After a load, neither

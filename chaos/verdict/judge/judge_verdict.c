@@ -79,11 +79,18 @@ static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
     return ranks[b] > ranks[a] ? b : a;
 }
 
-/* An unknown `failed_over` or `survived` decides only if all else holds, so that a broken threshold
- * keeps its exit code. */
+bool judge_doubts_operations(const struct outcome *outcome)
+{
+    return outcome->evidence->operations.unread.count > 0 ||
+           (outcome->scenario->workload.must_recover && measure_find_unrecovered(outcome) != NULL);
+}
+
+/* An unknown `failed_over` or `survived`, or a doubt about the operations, decides only if all else
+ * holds, so that a broken threshold keeps its exit code. */
 static enum outcome_exit result_of_thresholds(const struct outcome *outcome)
 {
-    enum outcome_exit others = OUTCOME_PASS, unproven = OUTCOME_PASS;
+    enum outcome_exit others = OUTCOME_PASS;
+    enum outcome_exit unproven = judge_doubts_operations(outcome) ? OUTCOME_UNKNOWN : OUTCOME_PASS;
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         const struct outcome_expect *found = &outcome->expects[i];
         enum scenario_metric metric = found->expect->metric;

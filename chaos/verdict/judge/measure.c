@@ -321,6 +321,9 @@ struct range measure_expect(const struct outcome *outcome, const struct scenario
     if (expect->table != NULL && scenario_metric_info(metric)->unit != METRIC_UNIT_BOOL)
         return gaps_widen_table(&outcome->gaps, expect->table, metric,
                                 measure_of_table(outcome, expect->table, metric));
+    if (expect->table == NULL && outcome->evidence->operations.source == OPERATIONS_OF_PROGRAM &&
+        (metric != METRIC_FAILED_OVER || measure_operations_decide(outcome)))
+        return gaps_widen_reported(&outcome->gaps, metric, measure_without_gaps(outcome, expect));
     if (metric == METRIC_FAILOVER && outcome_has_service(outcome))
         return gaps_widen_service(&outcome->gaps, measure_without_gaps(outcome, expect));
     return gaps_widen(&outcome->gaps, metric, measure_without_gaps(outcome, expect));

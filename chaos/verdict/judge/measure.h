@@ -127,6 +127,27 @@ void measure_hidden_errors(struct outcome *outcome);
 /* Whether one fault was on the Region for all of this time. */
 bool measure_is_faulty(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
                        uint64_t to_ns);
+/* Whether a user who left after this wait has given up, or else the load has ended. */
+bool measure_has_given_up(const struct outcome *outcome, uint8_t region, uint64_t wait_ns,
+                          uint64_t left_ns);
+
+/* measure_operations.c */
+/* Fills outcome->operations. It comes before measure_users. */
+void measure_operations(struct outcome *outcome);
+/* Gives outcome->worst_outage what the operations show. It comes after measure_users. */
+void measure_operations_outages(struct outcome *outcome);
+/* Measures the failover time, without looking at the gaps. */
+struct range measure_operations_failover(const struct outcome *outcome);
+/* Whether the operations decide `failed_over`, which they cannot if some tables may wait. */
+bool measure_operations_decide(const struct outcome *outcome);
+/* Finds the first outage in which they had to recover, and did not; or returns NULL. */
+const struct disturbance *measure_find_unrecovered(const struct outcome *outcome);
+
+/* measure_released_users.c */
+void measure_released_users(struct outcome *outcome);
+struct range measure_released_outage(const struct outcome *outcome,
+                                     const struct scenario_expect *expect);
+struct range measure_released_errors(const struct outcome *outcome);
 /* Why the users' outage is not known exactly. */
 enum user_doubt measure_user_doubt(const struct outcome *outcome);
 

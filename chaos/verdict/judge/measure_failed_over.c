@@ -141,7 +141,8 @@ static bool may_have_tried_unseen(const struct outcome *outcome)
 struct range measure_of_failed_over(const struct outcome *outcome,
                                     const struct scenario_expect *expect)
 {
-    if (expect->table == NULL && may_have_tried_unseen(outcome))
+    if (expect->table == NULL && !measure_operations_decide(outcome) &&
+        may_have_tried_unseen(outcome))
         return range_unknown(RANGE_OUTAGE);
     return measure_worst_outage(outcome, expect->table)->conduct == FAILOVER_MOVED
                ? range_exact(1)
@@ -173,6 +174,9 @@ struct range measure_of_survived(const struct outcome *outcome)
         numbers_lower(&first_ns, op->invoke_ns);
         numbers_raise(&last_good_ns, op->outcome == HISTORY_OK ? op->invoke_ns : 0);
     }
+    operations_each(row, &evidence->operations)
+        numbers_lower(&first_ns, row->end_ns > from_ns ? row->start_ns : UINT64_MAX);
+    numbers_raise(&last_good_ns, outcome->operations.figures.last_success_ns);
     return (stopped || first_ns < to_ns) && last_good_ns >= to_ns
                ? range_exact(1)
                : range_unknown(RANGE_STOPPED_WRITING);

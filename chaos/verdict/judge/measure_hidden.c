@@ -9,6 +9,7 @@
 struct attempt {
     const struct history_op *op;
     uint64_t subject; /* the same in a request and its retries */
+    uint32_t content; /* likewise: a hash of what a write stores; 0: it does not matter */
     uint64_t good_ns; /* the end of the good request that its retries led to; 0: there is none */
 };
 
@@ -22,6 +23,15 @@ static uint64_t subject_of(const struct history *history, const struct history_o
            (uint64_t)op->table << 32 | (unit != 0 ? unit : item);
 }
 
+/* A write with other content may be another user's, unless a unit says otherwise. */
+static uint32_t content_of(const struct outcome *outcome, const struct history_op *op)
+{
+    if (!outcome_has_operations(outcome) || !failover_is_write(op) ||
+        versions_work_of(&outcome->history, op).unit != 0)
+        return 0;
+    return op->part != 0 ? op->part : op->digest;
+}
+
 static int by_start(const void *a, const void *b)
 {
     const struct history_op *x = ((const struct attempt *)a)->op,
@@ -33,7 +43,29 @@ static int by_start(const void *a, const void *b)
 static int by_subject(const void *a, const void *b)
 {
     const struct attempt *x = a, *y = b;
-    return x->subject != y->subject ? numbers_order(x->subject, y->subject) : by_start(a, b);
+    return x->subject != y->subject   ? numbers_order(x->subject, y->subject)
+           : x->content != y->content ? numbers_order(x->content, y->content)
+                                      : by_start(a, b);
+}
+
+/* Lists the failed lookups that no success followed in time. A lookup names no item, so any write
+ * may be its retry, or any read if the service never writes. Returns their number. */
+static uint32_t list_lookups(const struct outcome *outcome, uint64_t patience_ns,
+                             struct attempt *to)
+{
+    const struct history *history = &outcome->history;
+    uint64_t *ends cleanup(array_free) = xcalloc((size_t)history->count + 1, sizeof(*ends));
+    uint32_t end_count = 0, count = 0;
+    for (const struct history_op *op = history->ops; op < history->ops + history->count; op++)
+        if (failover_counts(op) && history_is_good(op) &&
+            (failover_is_write(op) || outcome->evidence->tally.promised == 0))
+            ends[end_count++] = op->return_ns;
+    numbers_sort(ends, end_count);
+    for (const struct history_op *op = history->ops; op < history->ops + history->count; op++)
+        if (op->lookup && numbers_below(ends, end_count, op->return_ns) ==
+                              numbers_below(ends, end_count, op->return_ns + patience_ns))
+            to[count++] = (struct attempt){.op = op};
+    return count;
 }
 
 /* Lists the bad requests that no retry made good, by their starts. A retry that ends long after
@@ -46,18 +78,21 @@ static uint32_t list_failures(const struct outcome *outcome, struct attempt *all
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
         if (failover_counts(op) && !op->probe)
-            all[count++] = (struct attempt){op, subject_of(history, op),
+            all[count++] = (struct attempt){op, subject_of(history, op), content_of(outcome, op),
                                             history_is_good(op) ? op->return_ns : 0};
     }
     qsort(all, count, sizeof(*all), by_subject);
     for (uint32_t i = count; i-- > 1;)
         if (all[i - 1].good_ns == 0 && all[i - 1].subject == all[i].subject &&
+            all[i - 1].content == all[i].content &&
             all[i].op->invoke_ns <= all[i - 1].op->return_ns + patience_ns)
             all[i - 1].good_ns = all[i].good_ns;
     for (uint32_t i = 0; i < count; i++)
         if (!history_is_good(all[i].op) &&
             (all[i].good_ns == 0 || all[i].good_ns > all[i].op->invoke_ns + patience_ns))
             all[failures++] = all[i];
+    if (outcome_has_operations(outcome) && history->count > 0)
+        failures += list_lookups(outcome, patience_ns, all + failures);
     qsort(all, failures, sizeof(*all), by_start);
     return failures;
 }
@@ -84,12 +119,7 @@ static struct user_span next_turn(const struct user_log *log, uint8_t region, ui
 static bool was_shown(const struct user_log *log, const struct user_hidden *found)
 {
     struct user_span bad = {UINT64_MAX, 0}, good = bad;
-    uint32_t first = 0;
-    for (uint32_t step = USER_ROWS_MAX; step > 0; step /= 2)
-        if (first + step < log->count &&
-            log->rows[first + step].to_ns + USER_BIN_NS < found->span.from_ns)
-            first += step;
-    for (const struct user_row *row = log->rows + first;
+    for (const struct user_row *row = log->rows + user_log_find(log, found->span.from_ns);
          row < log->rows + log->count && row->to_ns < found->span.to_ns + RTO_BACKOFF_NS; row++) {
         if (row->region != found->region || row->to_ns < found->span.from_ns ||
             row->from_ns > found->span.to_ns ||
@@ -109,7 +139,8 @@ static bool has_recovered(const struct history *history, const struct history_op
     for (uint32_t i = history->count; i-- > 0;) {
         const struct history_op *op = &history->ops[i];
         if (op->invoke_ns > bad->invoke_ns && failover_counts(op) && history_is_good(op) &&
-            op->table == bad->table && (failover_is_write(op) || !failover_is_write(bad)))
+            (op->table == bad->table || bad->lookup) &&
+            (failover_is_write(op) || !failover_is_write(bad)))
             return true;
     }
     return false;
@@ -120,11 +151,34 @@ static uint64_t length_of(const struct user_hidden *hidden)
     return hidden->open ? UINT64_MAX : hidden->span.to_ns - hidden->span.from_ns;
 }
 
+/* Counts a span from the start of its outage, as failed operations are. If the users stayed, a calm
+ * at the outage's end may be luck, unless it is twice as long as any before. */
+static void widen_to_outage(const struct operation_figures *operations, struct user_hidden *found)
+{
+    for (uint32_t i = 0; i < operations->disturbance_count; i++) {
+        const struct disturbance *outage = &operations->disturbances[i];
+        if (outage->kind != DISTURBANCE_STOP || outage->from_ns > found->span.to_ns ||
+            outage->to_ns < found->span.from_ns)
+            continue;
+        numbers_raise(&found->calm_ns, numbers_since(outage->from_ns, found->span.from_ns));
+        numbers_lower(&found->span.from_ns, outage->from_ns);
+        if (found->drained_ns < outage->to_ns || outage->to_ns == RECOVERY_NEVER ||
+            outage->to_ns > found->span.to_ns + 2 * found->calm_ns)
+            continue;
+        numbers_raise(&found->span.to_ns, outage->to_ns);
+        found->open |= operations->required;
+    }
+}
+
 static void keep_longest(struct outcome *outcome, const struct user_hidden *found)
 {
-    if (found->count > 0 && length_of(found) >= length_of(&outcome->users.hidden) &&
+    struct user_hidden widened = *found;
+    if (found->count == 0)
+        return;
+    widen_to_outage(&outcome->operations, &widened);
+    if (length_of(&widened) >= length_of(&outcome->users.hidden) &&
         !was_shown(&outcome->user_log, found))
-        outcome->users.hidden = *found;
+        outcome->users.hidden = widened;
 }
 
 /* Failures belong to one span if they are under one fault, or at most a second apart. */
@@ -146,7 +200,9 @@ static void find_spans(struct outcome *outcome, uint8_t region, const struct att
             keep_longest(outcome, &found);
             found = (struct user_hidden){.span.from_ns = op->invoke_ns, .region = region};
         }
-        found.count++;
+        if (found.count++ > 0)
+            numbers_raise(&found.calm_ns, numbers_since(found.span.to_ns, op->invoke_ns));
+        found.drained_ns = turn.to_ns;
         numbers_raise(&found.span.to_ns, op->return_ns);
         numbers_raise(&found.span.to_ns, failures[i].good_ns);
         numbers_lower(&found.span.to_ns, turn.to_ns);

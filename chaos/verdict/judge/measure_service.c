@@ -261,8 +261,10 @@ struct range measure_of_failover(const struct outcome *outcome,
                                  const struct scenario_expect *expect)
 {
     struct range range = range_unknown(RANGE_WAITS);
+    if (outcome_has_operations(outcome))
+        return measure_operations_failover(outcome);
     if (outcome_has_service(outcome))
-        return measure_of_user_outage(outcome, expect);
+        return measure_released_outage(outcome, expect);
     if (outcome->evidence->only_table != NULL)
         return measure_of_table(outcome, outcome->evidence->only_table, METRIC_FAILOVER);
     if (outcome->failover.time.least.kind != 0)

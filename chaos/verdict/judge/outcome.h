@@ -97,6 +97,7 @@ struct outcome {
     struct failover_figures failover;
     struct failover_outage worst_outage; /* for `failed_over` */
     struct user_figures users;
+    struct operation_figures operations;
     struct staleness_table staleness;
     struct chain_forks forks;
     struct takeover_times *home_times; /* of each of the evidence's homes.outages */
@@ -136,6 +137,17 @@ static inline bool outcome_is_program(const struct outcome *outcome)
 static inline bool outcome_has_service(const struct outcome *outcome)
 {
     return outcome->scenario->service.regions != 0;
+}
+/* Whether the failover time comes from the users' operations. */
+static inline bool outcome_has_operations(const struct outcome *outcome)
+{
+    return outcome->evidence->operations.source != OPERATIONS_NONE;
+}
+/* Whether it is only estimated from a program's requests. */
+static inline bool outcome_is_estimate(const struct outcome *outcome)
+{
+    return outcome_is_program(outcome) && !outcome_has_service(outcome) &&
+           !outcome_has_operations(outcome);
 }
 
 #endif

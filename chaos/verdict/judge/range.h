@@ -42,11 +42,15 @@ enum range_reason {
     RANGE_STOPPED_WRITING,
     RANGE_MOVE_UNTRIED,
     RANGE_MOVE_UNENDED,
-    RANGE_WAITS,   /* outcome.failover has the details */
-    RANGE_OUTAGE,  /* measure_worst_outage has them */
-    RANGE_USERS,   /* outcome.users has them */
-    RANGE_HOMES,   /* evidence.homes has them */
-    RANGE_ROUTING, /* routing_judge has them, also of an exact false */
+    RANGE_NO_OPERATIONS,
+    RANGE_CLOSE, /* the failover time of operations, within a second: reports show the upper bound
+                  */
+    RANGE_OPERATIONS, /* outcome.operations has the details */
+    RANGE_WAITS,      /* outcome.failover has them */
+    RANGE_OUTAGE,     /* measure_worst_outage has them */
+    RANGE_USERS,      /* outcome.users has them */
+    RANGE_HOMES,      /* evidence.homes has them */
+    RANGE_ROUTING,    /* routing_judge has them, also of an exact false */
     RANGE_REASON_COUNT
 };
 

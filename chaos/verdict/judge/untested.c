@@ -64,6 +64,15 @@ static uint64_t find_unasked(const struct evidence *evidence)
     return scenario_data_index_set(cluster) & ~asked;
 }
 
+void untested_find_first_requests(const struct outcome *outcome, uint64_t *ret_ns)
+{
+    const struct history *history = all_requests(outcome->evidence);
+    memset(ret_ns, 0xff, HISTORY_REGIONS_MAX * sizeof(*ret_ns));
+    for (uint32_t i = 0; i < history->count; i++)
+        if (history_is_request(&history->ops[i]))
+            numbers_lower(&ret_ns[history->ops[i].region], history->ops[i].invoke_ns);
+}
+
 uint64_t untested_find_unused(const struct outcome *outcome)
 {
     uint64_t stopped = 0;

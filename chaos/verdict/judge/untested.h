@@ -21,4 +21,8 @@ bool untested_all_missed(const struct outcome *outcome);
 /* Finds the first stop of a Region in use during which no request was under way; or NULL. */
 const struct evidence_fault *untested_find_untried(const struct outcome *outcome);
 
+/* Gives each of HISTORY_REGIONS_MAX Regions the time of its first request for items; or UINT64_MAX.
+ */
+void untested_find_first_requests(const struct outcome *outcome, uint64_t *ret_ns);
+
 #endif

@@ -3,14 +3,34 @@
 #define VERDICT_JUDGE_USER_FIGURES_H
 
 /* What the users of a service met, and when several Regions took their writes. measure_users.c
- * works it out from the switch's log and the history. */
+ * works it out from the switch's log and the history, and measure_operations.c from the operations.
+ */
 
 #include "chaos/scenario/scenario.h"
+#include "chaos/verdict/history/items.h"
 #include "chaos/verdict/history/user_log.h"
+#include "chaos/verdict/operations/recovery.h"
+
+#define USER_BRIEF_NS                                                                              \
+    UINT64_C(100000) /* a refusal takes no time, but must not pass as no outage                    \
+                      */
 
 struct user_span {
     uint64_t from_ns, to_ns;
 };
+
+static inline uint64_t user_span_ns(struct user_span span)
+{
+    return span.to_ns - span.from_ns;
+}
+
+/* Widens the span, which may be all zero, to cover the row. */
+static inline void user_span_extend(struct user_span *span, const struct user_row *row)
+{
+    span->from_ns = span->to_ns == 0 || row->from_ns < span->from_ns ? row->from_ns : span->from_ns;
+    numbers_raise(&span->to_ns, row->to_ns);
+    numbers_raise(&span->to_ns, span->from_ns + USER_BRIEF_NS);
+}
 
 /* A time of errors, from the start of its first bad request to the end of its last. */
 struct user_period {
@@ -26,7 +46,7 @@ struct user_period {
     bool stayed_healthy; /* all the time */
 };
 
-/* Why the users' outage may be longer than it was seen to be. */
+/* Why the users' outage may be longer than it was seen to be, in a run without operations. */
 enum user_doubt {
     USER_SURE,
     USER_DOUBT_EARLIER, /* the log begins too late */
@@ -48,14 +68,16 @@ struct user_hidden {
     struct user_span span;
     uint32_t count; /* 0: there is none, or the users' own errors cover it */
     uint8_t region;
-    bool open; /* its end was not seen */
+    bool open;           /* its end was not seen */
+    uint64_t drained_ns; /* when the switch next took all users away; or UINT64_MAX */
+    uint64_t calm_ns;    /* the longest time between two of its requests */
 };
 
 struct user_figures {
     uint64_t counts[USER_KIND_COUNT];
     uint64_t good, bad;
     uint64_t slowest_ns, waiting_ns; /* the longest of the good requests, and of those that wait */
-    struct user_span outage;
+    struct user_span outage; /* this and the next two are only of measure_released_users.c */
     enum user_doubt doubt;
     uint32_t doubted; /* the index of the fault if UNTRIED, or of the Region */
     uint32_t period_count;
@@ -69,6 +91,18 @@ struct user_figures {
     uint64_t overlap_ns, overlap_regions;
     bool moved;                 /* routing has changed, and two Regions had users */
     enum user_doubt move_doubt; /* UNTRIED or UNENDED: the load has not shown what a move costs */
+};
+
+/* What measure_operations.c finds. */
+struct operation_figures {
+    struct naming naming;
+    struct recovery_figures figures;
+    struct disturbance *disturbances;
+    uint32_t disturbance_count;
+    uint64_t spread_ns;    /* as in `figures`, but as if no failover were required */
+    bool required;         /* the operations must recover within each outage */
+    bool began_earlier;    /* than the judged span, perhaps */
+    uint32_t contradicted; /* writes that failed for good within a successful operation */
 };
 
 #endif

@@ -107,7 +107,7 @@ struct phrase facts_text(enum scenario_metric metric, double value)
 
 bool facts_is_exact(enum scenario_metric metric, struct range range)
 {
-    return range.least == range.most ||
+    return range.least == range.most || range.why == RANGE_CLOSE ||
            (isfinite(range.least) && isfinite(range.most) &&
             strcmp(facts_text(metric, range.least).text, facts_text(metric, range.most).text) == 0);
 }
@@ -115,7 +115,7 @@ bool facts_is_exact(enum scenario_metric metric, struct range range)
 struct phrase facts_range_text(enum scenario_metric metric, struct range range)
 {
     if (facts_is_exact(metric, range))
-        return facts_text(metric, range.least);
+        return facts_text(metric, range.most);
     if (isfinite(range.most))
         return text_phrase("between %s and %s", facts_text(metric, range.least).text,
                            facts_text(metric, range.most).text);

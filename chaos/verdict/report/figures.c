@@ -20,11 +20,11 @@ enum { FIGURES_VERSION = 1 };
 #define SAMPLING_NS 5e8 /* bounds of `lag` that are closer than this come from sampling */
 
 /* A figure that is not exact is null. Two come from polling and are hardly ever exact, so they give
- * the value that was seen. */
+ * the value that was seen. So does a failover time whose bounds are close. */
 static json_t *figure_of(const struct outcome *outcome, enum scenario_metric metric,
                          struct range range)
 {
-    if (range_is_exact(range) || range.why == RANGE_CONVERGE_BOUNDED)
+    if (range_is_exact(range) || range.why == RANGE_CONVERGE_BOUNDED || range.why == RANGE_CLOSE)
         return facts_value(metric, range.most);
     if (range.why == RANGE_LAG_UNSEEN &&
         (outcome->evidence->sampled_seldom || range.most - range.least < SAMPLING_NS))
@@ -151,11 +151,13 @@ json_t *report_figures_new(const struct outcome *outcome)
                             summary_figures_json(outcome, i, NULL, NULL));
     json_t *figures = summary_figures_json(outcome, SCENARIO_REGION_ALL, NULL, bounds);
     json_t *findings = outcome_is_program(outcome) ? findings_json(outcome, false) : json_null();
-    const struct failover_wait *most = &outcome->failover.time.most;
+    static const struct failover_wait no_wait = {0};
+    const struct failover_wait *most =
+        outcome_has_operations(outcome) ? &no_wait : &outcome->failover.time.most;
     json_t *summary = json_pack("[ooo]", report_words(outcome, "topics", "faults"),
                                 report_words(outcome, "topics", "service"),
                                 report_words(outcome, "topics", "missing"));
-    return json_pack("{si,si,ss,ss,so,so,so,sO,so,so,so,so,so,so,so,so,so,sO,so*}", "version",
+    return json_pack("{si,si,ss,ss,so,so,so,sO,so,so,so,so,so,so,so,so,so,sO,so*,so*}", "version",
                      FIGURES_VERSION, "exit_code", (int)outcome->exit, "conclusion",
                      facts_conclusion(outcome), "result", facts_exit(judge_with_checks(outcome)),
                      "verdict", text_json_new(outcome->verdict), "headline",
@@ -165,7 +167,8 @@ json_t *report_figures_new(const struct outcome *outcome)
                      report_mark_json(outcome, most, &most->from), "failover_to",
                      report_mark_json(outcome, most, &most->to), "findings", findings, "waits",
                      waits_of(outcome), "homes", homes_of(outcome), "regions", regions, "by_table",
-                     outcome->table_rows, "users", users_of(outcome));
+                     outcome->table_rows, "users", users_of(outcome), "operations",
+                     summary_operations_json(outcome));
 }
 
 void report_figures(const struct outcome *outcome, struct buf *to)

@@ -20,7 +20,7 @@
 
 /* ---- The headline ---- */
 
-NOTE(FAILOVER, HEADLINE, "Failover", "{duration}")
+NOTE(FAILOVER, HEADLINE, "Failover", "{duration}< (estimated from writes){-estimated}>")
 NOTE(FAILOVER_NONE, HEADLINE, "Failover", "none")
 NOTE(FAILOVER_UNMEASURED, HEADLINE, "Failover", "not measured")
 NOTE(FAILOVER_ENDLESS, HEADLINE, "Failover", "did not end")
@@ -186,6 +186,24 @@ NOTE(AWS_SERVICE, FIGURE, "AWS", "{event}")
 NOTE(AWS_TROUBLE, WARNING, "AWS", "{event}")
 NOTE(COMMAND_MET_FAULT, WARNING, "Faults", "{event}")
 
+/* ---- The users' operations ---- */
+
+NOTE(OPERATIONS_FAILED, FIGURE, "Failover", "Operations failed from {first} to {last}."
+     "< They recovered {recovery} after the outage began.>")
+NOTE(OPERATION_WAITED, FIGURE, "Failover", "One {name} waited {duration}, until {last}.")
+NOTE(OPERATION_NAME, FIGURE, "Operations", "{name}: {count} in all,< {failed} failed< ({error})>,>"
+     "< {rejected} rejected,>< {unfinished} unfinished,> longest wait {longest_wait}"
+     "<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
+NOTE(FAILED_BEFORE, WARNING, "Operations", "{count} operation[|s] failed before the first fault, "
+     "which the failover time leaves out.")
+NOTE(FEW_OPERATIONS, CAVEAT, "Operations", "An outage had only {count} operation[|s], so luck may "
+     "look like a recovery.", "Raise the load to at least 100 operations in each outage.")
+NOTE(OPERATIONS_CONTRADICTED, CAVEAT, "Operations", "{count} write[|s] failed during operations "
+     "that were reported as successful, and no write succeeded before these had ended.",
+     "Check that an operation fails when its write does.")
+NOTE(LOSSES_UNTESTED, CAVEAT, "Untested",
+     "{-reads}The program only read, so no loss of data was tested.")
+
 /* ---- The users of a service ---- */
 
 NOTE(USER_PERIOD, FIGURE, "Failover", "The users had errors in {regions}.")
@@ -307,27 +325,40 @@ NOTE(DIVERGED, WARNING, "Checked", "The Regions differ in the end.")
 /* ---- Why a figure is a range or unknown, and what to do ---- */
 
 #define DOUBT(code, text, advice) NOTE(code, DOUBT, "Unsure", text, advice)
-DOUBT(PERHAPS_RETRY, "A write after a pause may be a retry, or a new write of its item.",
-      "Name each piece of work in the header x-tidemark-unit.")
-DOUBT(PERHAPS_IDLE, "For a while no request failed, so the program may have been idle.",
-      "Keep it writing during the fault.")
+#define REPORT "Report your program's operations in a drill or run (TIDEMARK_OPERATIONS), so that " \
+    "Tidemark need not estimate."
+DOUBT(PERHAPS_RETRY, "A write after a pause may be a retry, or a new write of its item.", REPORT)
+DOUBT(PERHAPS_IDLE, "For a while no request failed, so the program may have been idle.", REPORT)
 DOUBT(PERHAPS_OUTAGE,
       "Writes failed without a retry while another Region served, so some users may have waited.",
-      "Retry failed writes in another Region.")
+      REPORT)
 DOUBT(PERHAPS_HELD, "A read< of table {table}> failed, so the program may have held back a write.",
-      "Retry the read in another Region. If it is a health check, name the other tables: with "
-      "`report --table`, `drill --judge` or `workload.tables`.")
+      REPORT)
 DOUBT(PERHAPS_CONNECTING, "Table {table} had a pause while an endpoint was unreachable. The "
-      "program may have been idle, or trying to connect.", "If it was trying, shorten its connect "
-      "timeout and its retries. If the table is idle, name the other tables: with `report "
-      "--table`, `drill --judge` or `workload.tables`.")
+      "program may have been idle, or trying to connect.", REPORT)
 DOUBT(TABLE_SHARED, "Before the outage, several Regions took writes to table {table}, which may "
-      "hide a writer that could not connect.", "Give the table home rules that its writes follow, "
-      "or send `x-tidemark-waited` with each of its reads and writes.")
-DOUBT(CONNECT_HUNG, "A connect hung, and a write may have waited for it.",
-      "Give each client a short connect timeout.")
+      "hide a writer that could not connect.", REPORT)
+DOUBT(CONNECT_HUNG, "A connect hung, and a write may have waited for it.", REPORT)
 DOUBT(WAIT_OF_PARTNER, "The program waited for table {table}, and then wrote both tables in one "
-      "transaction.", "Name each piece of work in the header x-tidemark-unit.")
+      "transaction.", REPORT)
+DOUBT(WAIT_OF_NO_TABLE, "The program waited, but no failed request shows for which table.", REPORT)
+#undef REPORT
+DOUBT(NO_OPERATIONS, "The program reported no operations.",
+      "Append them to the file in TIDEMARK_OPERATIONS, for example with `tidemark.load`.")
+DOUBT(OPERATIONS_UNREAD, "Line {line} of operations.log cannot be read, because {why}."
+      "< Neither can {more} more.>", "Fix the lines that your program writes.")
+DOUBT(NO_RECOVERY, "The operations< named {name}> were not seen to recover< within the "
+      "outage{-required}>.", "Send failed work to another Region, or make the outage longer."
+      "< If the program waits on purpose, give the drill --no-failover.{-required}>")
+DOUBT(OPERATION_HUNG, "One {name} was still waiting when the< outage ended{-in_outage}>"
+      "< load stopped{-at_end}>.", "Give each call a timeout, and then turn to another Region. If "
+      "work queues up, stop trying the failed Region first.")
+DOUBT(OPERATIONS_CEASED, "The operations ceased {duration} before the outage ended.",
+      "Keep the load running until the outage is over.")
+DOUBT(OPERATIONS_SPARSE, "The operations show only that the failover took between {at_least} and "
+      "{at_most}.", "Start operations more often, also after errors.")
+DOUBT(REGION_UNTESTED, "{region} had got no request for items before its outage.",
+      "Let the program use that Region, or lose the one that it uses.")
 #define NO_FAILOVER " The program has no failover, or the outage (--for) was too short."
 #define ON_PURPOSE "Retry in another Region, or make the outage longer. If the table waits on " \
     "purpose, name it in `--no-failover=TABLE` or `workload.no_failover`."
@@ -346,8 +377,8 @@ DOUBT(OUTAGE_IDLE, "No write was tried while {region} was stopped." NO_FAILOVER,
       "Keep the program writing. If it waits on purpose, give the drill --no-failover.")
 #undef NO_FAILOVER
 #undef ON_PURPOSE
-DOUBT(STOPPED_WRITING, "The program was not seen to write both during the outage and after it.",
-      "Let it write until Tidemark stops it. If it needs longer to recover, raise --after.")
+DOUBT(STOPPED_WRITING, "The program was not seen to work both during the outage and after it.",
+      "Let it run until Tidemark stops it. If it needs longer to recover, raise --after.")
 DOUBT(NO_WRITE_SINCE, "No write has succeeded< or failed{-idle}> since then.",
       "Keep the program writing after the fault, and let it move to another Region.")
 DOUBT(NOT_RECOVERED, "No write< to table {table}> has succeeded since that failure.",
@@ -479,8 +510,6 @@ DOUBT(TABLE_UNWRITTEN, "Table {table} acknowledged no write.",
       "Check its name, and let the program write to it.")
 DOUBT(TABLE_UNTRIED, "No write was sent to table {table} during the fault.",
       "Keep the program writing to that table.")
-DOUBT(WAIT_OF_NO_TABLE, "The program waited, but no failed request shows for which table.",
-      "Use the upper bound, or set one threshold for all tables.")
 DOUBT(MOVE_UNTRIED, "No user sent a request during a move, so its cost is not known.",
       "Keep the load running during each move.")
 DOUBT(MOVE_UNENDED, "The load ended before the last move was over, so its cost is not known.",
@@ -563,6 +592,7 @@ NOTE(UNLIMITED_HANDLED_TWICE, VERDICT, "", "a function handled {count} change[|s
 NOTE(UNLIMITED_HANDLED_LOST, VERDICT, "", "a function handled {count} lost change[|s]")
 NOTE(REPLICA_LEFT, VERDICT, "", "{-forced}a replica was forced out of its global table")
 NOTE(CAVEATS, VERDICT, "", "see {count} warning[|s] under {labels}")
+NOTE(OPERATIONS_IN_DOUBT, VERDICT, "", "the operations do not show a recovery")
 NOTE(NOTHING_JUDGED, VERDICT, "", "no write was judged")
 NOTE(LIMITS_BROKEN, VERDICT, "", "{count} threshold[ is|s are] broken")
 NOTE(LIMITS_UNKNOWN, VERDICT, "", "{count} threshold[|s] cannot be judged")

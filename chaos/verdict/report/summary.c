@@ -113,6 +113,8 @@ void report_summarize(struct outcome *outcome)
     summary_leader_gaps(&summary);
     summary.topic = "users";
     summary_users(&summary);
+    summary.topic = "operations";
+    summary_operations(&summary);
     summary.topic = "service";
     summary_requests(&summary);
     summary_sandbox(&summary);

@@ -37,6 +37,10 @@ bool summary_faults(struct summary *summary);
 /* Counts the overwrites before, during and after the outages. */
 void summary_overwrites(struct summary *summary);
 void summary_waits(struct summary *summary, bool struck);
+/* Adds the evidence of the failover time, and a note for each name. */
+void summary_operations(struct summary *summary);
+/* The member `operations` of figures.json; NULL: there are none. */
+json_t *summary_operations_json(const struct outcome *outcome);
 void summary_untested(struct summary *summary);
 void summary_leader_gaps(struct summary *summary);
 void summary_requests(struct summary *summary);
@@ -60,6 +64,10 @@ void summary_explain_range(struct summary *summary, enum scenario_metric metric)
 json_t *summary_explain_missing(struct summary *summary);
 /* summary_homes.c: says why `routed` is false or unknown, for one table or, if NULL, for all. */
 void summary_explain_routing(struct summary *summary, const char *table);
+/* summary_operations.c: says why a measurement of the operations is a range or unknown. */
+void summary_explain_operations(struct summary *summary);
+/* Says why they have not shown a failover in this outage. */
+void summary_explain_outage(struct summary *summary, const struct failover_outage *outage);
 /* Why some requests are not known; nothing if all are. */
 void summary_explain_requests(struct summary *summary);
 

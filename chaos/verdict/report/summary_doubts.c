@@ -41,6 +41,10 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
         return note_add(summary, NOTE_CALLS_UNSEEN, gap->text);
     case GAP_FAULTS_UNSEEN:
         return note_add(summary, NOTE_FAULTS_UNSEEN, gap->text);
+    case GAP_OPERATIONS_UNREAD:
+        return note_add(summary, NOTE_OPERATIONS_UNREAD,
+                        outcome->evidence->operations.unread.first_line,
+                        outcome->evidence->operations.unread.why, gap->count - 1);
     case GAP_OWN_PORT:
         return note_add(summary, NOTE_OWN_PORT, facts_regions_json(outcome, gap->regions));
     case GAP_NOT_CONNECTED:
@@ -103,8 +107,10 @@ static json_t *explain_gaps(struct summary *summary, enum scenario_metric metric
     const struct gaps *gaps = &summary->outcome->gaps;
     json_t *first = NULL;
     for (uint32_t i = 0; i < gaps->count; i++) {
-        json_t *note =
-            gap_affects(&gaps->at[i], metric) ? explain_gap(summary, &gaps->at[i], metric) : NULL;
+        bool shown = gap_affects(&gaps->at[i], metric) &&
+                     (gaps->at[i].kind != GAP_NOT_CONNECTED || summary->about != NULL ||
+                      !outcome_has_operations(summary->outcome));
+        json_t *note = shown ? explain_gap(summary, &gaps->at[i], metric) : NULL;
         first = first != NULL ? first : note;
     }
     return first;
@@ -138,7 +144,7 @@ static json_t *explain_no_write(struct summary *summary)
                                                                          : 0);
     if (tally->requests == 0)
         return note_add(summary, NOTE_NO_REQUEST, evidence->recent);
-    if (tally->refusal[0] != 0)
+    if (tally->refusal[0] != 0 && !judge_only_reads(outcome))
         return note_add(summary, NOTE_ALL_REFUSED, tally->requests, tally->good, tally->refusal);
     if (tally->doubtful > 0)
         return note_add(summary, NOTE_NO_WRITE);
@@ -217,6 +223,8 @@ static void explain_outage(struct summary *summary, const char *table)
         note_add(summary, NOTE_TABLE_UNTRIED, table);
     else if (worst->conduct == FAILOVER_MOVED)
         explain_gap(summary, gaps_find(&outcome->gaps, GAP_CALLS_UNSEEN), METRIC_FAILED_OVER);
+    else if (worst->table == 0 && measure_operations_decide(outcome))
+        summary_explain_outage(summary, worst);
     else if (worst->table == 0)
         note_add(summary, worst->conduct == FAILOVER_IDLE ? NOTE_OUTAGE_IDLE : NOTE_ERRORS_STAYED,
                  region);
@@ -294,6 +302,7 @@ static const enum note_code plain_notes[RANGE_REASON_COUNT] = {
     [RANGE_STOPPED_WRITING] = NOTE_STOPPED_WRITING,
     [RANGE_MOVE_UNTRIED] = NOTE_MOVE_UNTRIED,
     [RANGE_MOVE_UNENDED] = NOTE_MOVE_UNENDED,
+    [RANGE_NO_OPERATIONS] = NOTE_NO_OPERATIONS,
 };
 
 static json_t *explain_reason(struct summary *summary, enum scenario_metric metric,
@@ -345,6 +354,8 @@ void summary_explain(struct summary *summary, const struct scenario_expect *ask)
                      (!isinf(range.most) || gaps_find(&outcome->gaps, GAP_CUT_SHORT) != NULL);
     if (cut_short || (outcome->evidence->harness != NULL && !range.measured))
         note_add(summary, NOTE_BROKE_OFF);
+    else if (range.why == RANGE_OPERATIONS || range.why == RANGE_CLOSE)
+        summary_explain_operations(summary);
     else if (range.why == RANGE_USERS)
         explain_users(summary, measure_user_doubt(outcome));
     else if (range.why == RANGE_HOMES && outcome->evidence->homes.counted)

@@ -21,7 +21,12 @@ static bool has_met_threshold(const struct outcome *outcome, enum scenario_metri
 static struct user_span find_longest_wait(const struct outcome *outcome)
 {
     const struct failover_wait *wait = &outcome->failover.time.most;
+    const struct recovery_figures *figures = &outcome->operations.figures;
     struct user_span span = outcome->users.longest.span;
+    if (outcome_has_operations(outcome))
+        return figures->slowest.wait_ns == figures->least_ns
+                   ? (struct user_span){figures->slowest.start_ns, figures->slowest.end_ns}
+                   : (struct user_span){figures->longest.from_ns, figures->longest.to_ns};
     if (wait->kind != 0)
         return (struct user_span){
             wait->from.at_ns, wait->to.at_ns != 0 ? wait->to.at_ns : outcome->evidence->ended_ns};
@@ -60,7 +65,8 @@ static void add_drill_warnings(struct summary *summary)
     if (!has_met_threshold(outcome, METRIC_FAILED_OVER))
         return;
     note_add(summary, NOTE_FAILED_OVER_IN_PART,
-             excused.count == 0 && outcome->failover.time.least.ended_by_repair &&
+             excused.count == 0 && !outcome_has_operations(outcome) &&
+                 outcome->failover.time.least.ended_by_repair &&
                  outcome->failover.time.least.ns > RTO_HUNG_NS &&
                  summary_awaited_region(outcome) != NULL);
     if (!has_met_threshold(outcome, METRIC_STRAYS) || judge_has_threshold(outcome, METRIC_ROUTED))
@@ -81,13 +87,17 @@ void summary_untested(struct summary *summary)
     bool outage_met = has_met_threshold(outcome, METRIC_USER_OUTAGE);
     add_stall(summary);
     add_drill_warnings(summary);
-    if (outage_met || has_met_threshold(outcome, METRIC_USER_ERROR_RATE))
+    if ((outage_met || has_met_threshold(outcome, METRIC_USER_ERROR_RATE) ||
+         has_met_threshold(outcome, METRIC_FAILED_OPERATIONS)) &&
+        outcome->evidence->operations.source != OPERATIONS_OF_PROGRAM)
         note_add(summary, NOTE_ERRORS_HIDDEN, hidden->count, facts_region(outcome, hidden->region));
     if (!outcome_is_program(outcome) || outcome->evidence->fault_count == 0 ||
         !(outage_met || has_met_threshold(outcome, METRIC_FAILOVER)))
         return;
     note_add(summary, NOTE_REGION_UNUSED,
              facts_regions_json(outcome, untested_find_unused(outcome)));
+    if (outcome->evidence->operations.source == OPERATIONS_OF_PROGRAM)
+        return;
     if (outcome->worst_outage.conduct == FAILOVER_PERHAPS_STAYED &&
         outcome->evidence->only_table == NULL)
         note_add(summary, NOTE_REFUSAL_UNTESTED,

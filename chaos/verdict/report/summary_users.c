@@ -113,7 +113,7 @@ static void add_region(struct summary *summary, uint8_t region)
     const struct outcome *outcome = summary->outcome;
     const struct user_period *period = &outcome->users.longest;
     const struct user_green *green = &outcome->users.green[region];
-    const bool told = outcome->users.bad > 0 && period->region == region;
+    const bool told = period->regions != 0 && period->region == region;
     const char *name = facts_region(outcome, region);
     const struct user_row *crash = NULL;
     uint32_t failed = 0;
@@ -138,7 +138,7 @@ void summary_users(struct summary *summary)
     const struct outcome *outcome = summary->outcome;
     if (!outcome_has_service(outcome))
         return;
-    if (outcome->users.bad > 0)
+    if (outcome->users.longest.regions != 0)
         add_cause(summary, &outcome->users.longest);
     summary_explain_range(summary, METRIC_FAILOVER);
     add_requests(summary);

@@ -139,7 +139,8 @@ static void add_damage(struct summary *summary)
     note_add(summary, NOTE_UNLIMITED_RESURRECTED, count_uncovered(outcome, METRIC_RESURRECTED));
     note_add(summary, NOTE_UNLIMITED_GRANTED, count_uncovered(outcome, METRIC_GRANTED_TWICE));
     note_add(summary, NOTE_UNLIMITED_REPEATED, count_uncovered(outcome, METRIC_REPEATED_WRITES));
-    if (outcome_is_program(outcome)) /* a built-in workload never retries */
+    if (outcome_is_estimate(
+            outcome)) /* a built-in workload never retries, and operations are final */
         note_add(summary, NOTE_UNLIMITED_UNRETRIED, count_uncovered(outcome, METRIC_UNRETRIED));
     note_add(summary, NOTE_UNLIMITED_STRAYS, count_uncovered(outcome, METRIC_STRAYS));
     note_add(summary, NOTE_UNLIMITED_HANDLED_TWICE, count_uncovered(outcome, METRIC_HANDLED_TWICE));
@@ -267,6 +268,8 @@ void summary_verdict(struct summary *summary)
     if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN) {
         add_check(summary, judge_first_check(outcome, VERDICT_UNKNOWN));
         note_add(summary, NOTE_LIMITS_UNKNOWN, counts[OUTCOME_UNKNOWN]);
+        if (counts[OUTCOME_UNKNOWN] == 0 && judge_doubts_operations(outcome))
+            note_add(summary, NOTE_OPERATIONS_IN_DOUBT);
         if (outcome->incomplete != NULL && evidence->ongoing)
             note_add(summary, NOTE_INCOMPLETE);
         if (judge_is_empty(outcome) && judge_first_check(outcome, VERDICT_UNKNOWN) == NULL)

@@ -132,9 +132,12 @@ static bool is_none(const struct outcome *outcome, struct range time, bool struc
 {
     if (!range_is_exact(time) && (time.why == RANGE_GAP || time.why == RANGE_ERRORS_HIDDEN))
         return false;
-    if (!outcome_has_service(outcome))
+    if (!outcome_has_service(outcome) && !outcome_has_operations(outcome))
         return !struck && failover_is_latency(&outcome->failover);
-    return outcome->users.bad == 0 && !outcome->users.moved &&
+    bool failed = outcome_has_operations(outcome)
+                      ? outcome->operations.figures.failing_outages + outcome->failover.failures > 0
+                      : outcome->users.bad > 0;
+    return !failed && !outcome->users.moved &&
            time.most < (struck ? (double)USER_PATIENCE_NS : INFINITY);
 }
 
@@ -187,10 +190,30 @@ static bool began_in_full_stop(const struct evidence *evidence, const struct fai
     return !partial;
 }
 
+/* Names the first Region in whose outage operations failed or hung until the last second. */
+static const char *find_awaited_by_operations(const struct outcome *outcome)
+{
+    const struct operation_figures *found = &outcome->operations;
+    for (uint32_t i = 0; i < found->disturbance_count; i++) {
+        const struct disturbance *each = &found->disturbances[i];
+        if (each->kind != DISTURBANCE_STOP || !each->unrecovered || each->regions == 0 ||
+            each->troubled_ns == 0 || failover_is_pause(each->troubled_ns, each->to_ns) ||
+            found->figures.last_success_ns < each->to_ns)
+            continue;
+        const struct failover_outage span = {each->from_ns, each->to_ns,
+                                             .region = (uint8_t)__builtin_ctzll(each->regions)};
+        if (!has_kept_serving(&outcome->history, span))
+            return facts_region(outcome, span.region);
+    }
+    return NULL;
+}
+
 const char *summary_awaited_region(const struct outcome *outcome)
 {
     const struct failover_wait *wait = &outcome->failover.time.least;
     const struct failover_outage *outage = &outcome->worst_outage;
+    if (outcome_has_operations(outcome))
+        return find_awaited_by_operations(outcome);
     if (outcome_has_service(outcome))
         return outage->conduct > FAILOVER_IDLE && outcome->users.bad > 0 &&
                        !failover_is_pause(outcome->users.longest.span.to_ns, outage->to_ns) &&
@@ -205,11 +228,32 @@ const char *summary_awaited_region(const struct outcome *outcome)
                : NULL;
 }
 
+static void add_headline_of_operations(struct summary *summary, bool struck)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct range time = measure(outcome, METRIC_FAILOVER);
+    const uint64_t slowest_ns = outcome->operations.figures.slowest.wait_ns;
+    bool none = is_none(outcome, time, struck);
+    if (none)
+        note_add(summary, NOTE_FAILOVER_NONE);
+    else
+        note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time), false);
+    note_add(summary, NOTE_DID_NOT_FAIL_OVER, summary_awaited_region(outcome));
+    if (!outcome_has_service(outcome))
+        summary_explain_range(summary, METRIC_FAILOVER);
+    else if (none || slowest_ns >= USER_PATIENCE_NS) /* summary_users goes on */
+        note_add(summary, NOTE_SLOWEST_ANSWER, note_duration(slowest_ns));
+}
+
 void summary_waits(struct summary *summary, bool struck)
 {
     const struct outcome *outcome = summary->outcome;
     const struct failover_figures *waits = &outcome->failover;
     const struct range time = measure(outcome, METRIC_FAILOVER);
+    if (outcome_has_operations(outcome)) {
+        add_headline_of_operations(summary, struck);
+        return;
+    }
     if (is_none(outcome, time, struck)) {
         note_add(summary, NOTE_FAILOVER_NONE);
         note_add(summary, outcome_has_service(outcome) ? NOTE_SLOWEST_ANSWER : NOTE_SLOWEST_WRITE,
@@ -222,7 +266,8 @@ void summary_waits(struct summary *summary, bool struck)
     else if (isinf(time.least))
         note_add(summary, NOTE_FAILOVER_ENDLESS);
     else
-        note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
+        note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time),
+                 outcome_is_estimate(outcome));
     note_add(summary,
              outcome->worst_outage.conduct == FAILOVER_MOVED ? NOTE_WAITED_FOR_RETURN
                                                              : NOTE_DID_NOT_FAIL_OVER,

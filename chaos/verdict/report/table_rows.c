@@ -23,6 +23,11 @@ struct row {
     struct range missing, failover;
 };
 
+static bool is_timed_by_users(const struct outcome *outcome)
+{
+    return outcome_has_service(outcome) || outcome_has_operations(outcome);
+}
+
 static struct range range_of(const struct outcome *outcome, const struct row *row,
                              enum scenario_metric metric)
 {
@@ -40,13 +45,14 @@ static bool concerns(const struct outcome *outcome, const struct scenario_expect
     if (expect->table != NULL)
         return strcmp(expect->table, row->name) == 0;
     if (expect->metric == METRIC_FAILED_OVER)
-        return measure_worst_outage(outcome, row->name)->conduct != FAILOVER_UNTRIED &&
+        return outcome->evidence->operations.source != OPERATIONS_OF_PROGRAM &&
+               measure_worst_outage(outcome, row->name)->conduct != FAILOVER_UNTRIED &&
                !measure_waits_on_purpose(outcome, row->name);
     if (expect->metric == METRIC_ROUTED)
         return routing_covers(&outcome->evidence->homes, row->name);
     return scenario_metric_info(expect->metric)->by_table && scenario_expect_holds(expect, 0) &&
            !scenario_expect_holds(expect, INFINITY) &&
-           !(expect->metric == METRIC_FAILOVER && outcome_has_service(outcome));
+           !(expect->metric == METRIC_FAILOVER && is_timed_by_users(outcome));
 }
 
 /* A limit on the sum of all tables is missed by each table that adds to that sum. */
@@ -117,9 +123,15 @@ static uint64_t leaderless_ns(const struct outcome *outcome, const struct row *r
     return longest_ns;
 }
 
+/* Beside the users' time, a table's estimate is shown only if a threshold names the table. */
+static bool has_own_time(const struct outcome *outcome, const struct row *row)
+{
+    return !is_timed_by_users(outcome) || (row->named && !outcome_has_service(outcome));
+}
+
 static json_t *failover_cell(const struct outcome *outcome, const struct row *row)
 {
-    if (outcome_has_service(outcome))
+    if (!has_own_time(outcome, row))
         return note_new(NOTE_CELL_OF_USERS);
     if (row->failover.why == RANGE_TABLE_UNTRIED)
         return note_new(NOTE_CELL_UNTRIED);
@@ -208,7 +220,7 @@ void table_rows_add(struct summary *summary)
             left_out++;
         else if (count > 1)
             note_add(summary, NOTE_TABLE_ROW, cells[0], cells[1],
-                     outcome_has_service(outcome) ? NULL : cells[2], cells[3], cells[4],
+                     has_own_time(outcome, &rows[i]) ? cells[2] : NULL, cells[3], cells[4],
                      rows[i].has_target ? cells[5] : NULL);
     }
     note_add(summary, NOTE_MORE_TABLE_ROWS, left_out);

@@ -73,6 +73,12 @@ static const struct line_field run_fields[] = {
     {LINE_OF(evidence, triggers.perhaps_lost), .type = LINE_U64},
     {LINE_OF(evidence, user_log.moving), .type = LINE_BOOL},
     {LINE_OF(evidence, user_log.forgotten_ns), .type = LINE_MOMENT},
+    {LINE_OF(evidence, operations.source), .type = LINE_NAME, .names = operation_sources},
+    {LINE_OF(evidence, operations.stopped_ns), .type = LINE_MOMENT},
+    {LINE_OF(evidence, operations.forgotten_ns), .type = LINE_MOMENT},
+    {LINE_OF(evidence, operations.unread.count), .type = LINE_U64},
+    {LINE_OF(evidence, operations.unread.first_line), .type = LINE_U64},
+    {LINE_OF(evidence, operations.unread.why), .type = LINE_TEXT},
     {0},
 };
 

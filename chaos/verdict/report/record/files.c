@@ -26,6 +26,7 @@ static const char events_name[] = REPORT_EVENTS_NAME;
 static const char history_name[] = "history.ndjson.gz";
 static const char final_name[] = "remains.ndjson.gz";
 static const char journal_name[] = "journal.ndjson.gz";
+static const char operations_name[] = "operations.ndjson.gz";
 
 /* A byte of the binary journal takes fewer bytes than this as text. */
 enum { JOURNAL_TEXT_GROWTH_MAX = 16 };
@@ -190,6 +191,7 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
         {"figures.json", .text = report_figures},    {REPORT_PAGE_NAME, .text = report_html},
     };
     static const struct file final = {final_name, .save = saved_final_state_write};
+    static const struct file operations = {operations_name, .save = saved_operations_write};
     if (mkdir(directory, 0755) != 0 && errno != EEXIST)
         return text_fail(error, "%s: cannot be made: %s\n", directory, strerror(errno));
     if (!outcome->evidence->has_journal) {
@@ -199,6 +201,10 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
         return false;
     }
     remove_file(directory, REPORT_LOST_NAME); /* likewise */
+    if (outcome->evidence->operations.source == OPERATIONS_NONE)
+        remove_file(directory, operations_name);
+    else if (!write_file(outcome, directory, operations, error))
+        return false;
     for (size_t i = 0; i < array_len(files); i++)
         if (!write_file(outcome, directory, files[i], error))
             return false;
@@ -331,6 +337,10 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ev
                     &reader, error) ||
         !read_lines(directory, history_name, operations * 1024 + values * 24, saved_history_read,
                     saved_history_end, &reader, error))
+        return false;
+    if (ret->operations.source != OPERATIONS_NONE &&
+        !read_lines(directory, operations_name, (uint64_t)OPERATIONS_MAX * 1024,
+                    saved_operation_read, saved_operations_end, &reader, error))
         return false;
     if (find_dropped_part(ret) != NULL)
         return text_fail(error, "%s: it has no `%s`, but the run had one\n", path,

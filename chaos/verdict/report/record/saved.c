@@ -119,6 +119,13 @@ void saved_final_state_write(const struct evidence *evidence, struct saved_sink 
     file_end(sink, "type", evidence->began_ns);
 }
 
+void saved_operations_write(const struct evidence *evidence, struct saved_sink *sink)
+{
+    file_begin(sink, evidence);
+    operation_lines_write(evidence, sink);
+    file_end(sink, "type", evidence->began_ns);
+}
+
 /* ---- Reading ---- */
 
 void saved_reader_init(struct saved_reader *reader, struct evidence *evidence)
@@ -239,6 +246,22 @@ bool saved_final_state_read(struct saved_reader *reader, struct bytes text, stru
 bool saved_final_state_end(const struct saved_reader *reader, struct buf *why)
 {
     return check_end(&reader->final, why);
+}
+
+bool saved_operation_read(struct saved_reader *reader, struct bytes text, struct buf *why)
+{
+    if (!reader->operations.ended && operation_line_read(reader, text, why))
+        return sum_line(&reader->operations, text);
+    json_t *line cleanup(json_decrefp) =
+        why->len > 0 ? NULL : parse(&reader->operations, text, 0, why);
+    if (take_end(line, "type"))
+        return saved_end_read(&reader->operations, reader->lines.began_ns, line, why);
+    return line != NULL && text_fail(why, "outcome: expected the outcome of an operation");
+}
+
+bool saved_operations_end(const struct saved_reader *reader, struct buf *why)
+{
+    return check_end(&reader->operations, why);
 }
 
 static bool read_list(json_t *line, struct history_op *op, struct buf *values, struct buf *why)

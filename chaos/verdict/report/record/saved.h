@@ -37,6 +37,7 @@ struct saved_sink {
 void saved_history_write(const struct evidence *evidence, struct saved_sink *sink);
 void saved_events_write(const struct evidence *evidence, struct saved_sink *sink);
 void saved_final_state_write(const struct evidence *evidence, struct saved_sink *sink);
+void saved_operations_write(const struct evidence *evidence, struct saved_sink *sink);
 
 /* Where the rows of a journal go: into the evidence, as lines into a sink, or both. */
 struct saved_journal {
@@ -66,7 +67,7 @@ struct saved_reader {
     struct saved_sum final;
     uint32_t items_left;
     bool begun; /* the first line was read */
-    struct saved_sum events, history, requests;
+    struct saved_sum events, history, requests, operations;
     struct saved_journal journal;
 };
 
@@ -79,6 +80,9 @@ bool saved_final_state_end(const struct saved_reader *reader, struct buf *why);
  * could have written. */
 bool saved_event_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 bool saved_history_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+/* One line of operations.ndjson.gz, and the end of that file. */
+bool saved_operation_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+bool saved_operations_end(const struct saved_reader *reader, struct buf *why);
 /* One line of journal.ndjson.gz. Of the reader it needs only `journal` and `requests`. */
 bool saved_journal_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 /* After the last line of the file: whether it was all. */
@@ -101,6 +105,10 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
 bool event_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
 void final_lines_write(const struct evidence *evidence, struct saved_sink *sink);
 bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
+/* operation_lines.c has those of operations.ndjson.gz. False, with `why` empty: the line is no
+ * operation, so it may be the end record. */
+void operation_lines_write(const struct evidence *evidence, struct saved_sink *sink);
+bool operation_line_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 /* The members of an end record. */
 bool saved_end_read(struct saved_sum *sum, uint64_t began_ns, json_t *line, struct buf *why);
 

@@ -31,25 +31,28 @@ static const struct {
     [GAP_JOURNAL] = {.note = "journal_gap",
                      LOSSES FINDINGS OF_REQUESTS " writes stale_reads ",
                      WAITS RATES OF_READS " failed_over "},
-    [GAP_FORGOTTEN] = {.note = "history_forgotten",
-                       LOSSES FINDINGS OF_REQUESTS WAITS HANDLED
-                       " writes stale_reads strays lag phantoms zombies user_outage ",
-                       RATES OF_READS
-                       " converged converge takeover failback exit_code survived "
-                       "user_error_rate routed failed_over at_risk_count at_risk_seconds "},
+    [GAP_FORGOTTEN] =
+        {.note = "history_forgotten",
+         LOSSES FINDINGS OF_REQUESTS WAITS HANDLED
+         " writes stale_reads strays lag phantoms zombies user_outage failed_operations ",
+         RATES OF_READS " converged converge takeover failback exit_code survived "
+                        "user_error_rate routed failed_over at_risk_count at_risk_seconds "},
     [GAP_FAILURE_KEYLESS] = {.note = "write_too_large", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_BODIES_UNREAD] = {.note = "bodies_unread", OF_REQUESTS, WAITS RATES " failed_over "},
     [GAP_CALLS_UNSEEN] = {.note = "calls_unseen", OF_REQUESTS, WAITS RATES},
     [GAP_FAULTS_UNSEEN] = {.note = "faults_unseen", OF_REQUESTS, WAITS RATES " failed_over "},
+    [GAP_OPERATIONS_UNREAD] = {.note = "operations_unread",
+                               " failed_operations ",
+                               " failover failed_over user_outage user_error_rate "},
     [GAP_OWN_PORT] = {.note = "own_port", TIMES " error_span unretried ", " failed_over "},
     [GAP_NOT_CONNECTED] = {.note = "not_connected", " error_span unretried error_rate "},
     [GAP_PROXY_FAULT] = {.note = "proxy_fault",
-                         TIMES " error_span unretried user_outage ",
+                         TIMES " error_span unretried user_outage failed_operations ",
                          " failed_over "},
     [GAP_PROXY_DELAY] = {.note = "proxy_delay", .from_1_to_4 = TIMES},
     [GAP_STOPS_MISSED] = {.note = "stops_missed", TIMES, " failed_over "},
     [GAP_REGION_BYPASSED] = {.note = "region_bypassed",
-                             " failover user_outage user_error_rate ",
+                             " failover user_outage user_error_rate failed_operations ",
                              " failed_over "},
     [GAP_TABLE_UNREADABLE] = {.note = "key_lost", SIZES COUNTS " lost_other "},
     [GAP_TABLE_UNTRACED] = {.note = "losses_uncounted", LOSSES FINDINGS},
@@ -90,6 +93,7 @@ static void assert_prevents_pass(struct gap gap, enum scenario_metric metric)
     make_run(&made, "eventual", "{kind: exec, exec: [a]}", "{}");
     made.scenario.expect = (struct scenario_expects){&threshold, 1};
     made.evidence.tally.has_gap = gap.kind == GAP_JOURNAL;
+    made.evidence.operations.unread.first_line = 1;
     made.scenario.homes = scenario_metric_is_of_homes(metric) ? "{}" : NULL;
     made.scenario.cluster.functions.count = 1;
     made.scenario.service.regions = scenario_never_measured(&made.scenario, metric) != NULL;

@@ -55,11 +55,11 @@ static void what_is_empty_is_left_out(void **state)
 static void a_figure_has_one_rounding_and_keeps_its_value(void **state)
 {
     (void)state;
-    json_t *note = note_new(NOTE_FAILOVER, range(METRIC_FAILOVER, 1745e6, 1745e6));
+    json_t *note = note_new(NOTE_FAILOVER, range(METRIC_FAILOVER, 1745e6, 1745e6), false);
     assert_true(json_get_number(note, "duration") == 1.745);
     assert_text(note, "1.7 s");
-    assert_text(note_new(NOTE_FAILOVER, range(METRIC_FAILOVER, 1710e6, 1745e6)), "1.7 s");
-    note = note_new(NOTE_FAILOVER, range(METRIC_FAILOVER, 4e5, 398e6));
+    assert_text(note_new(NOTE_FAILOVER, range(METRIC_FAILOVER, 1710e6, 1745e6), false), "1.7 s");
+    note = note_new(NOTE_FAILOVER, range(METRIC_FAILOVER, 4e5, 398e6), false);
     assert_true(json_get_number(json_object_get(note, "duration"), "at_most") == 0.398);
     assert_text(note, "between 0.4 ms and 398 ms");
 }

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a report says of a service's users. A case draws two Regions over time, with a character
- * for each half second: one line for the switch's log, and one for the requests to DynamoDB. */
+ * for each half second: one line for the switch's log, and one for the requests to DynamoDB. The
+ * first table has runs of releases that saved no operations. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -24,7 +25,8 @@ static const char letters[USER_KIND_COUNT + 1] = "g4^5x#lwpfHU+-RDudc";
 static const struct drawing {
     const char *notes; /* the policy is `manual` if they have that word, or nobody_moved */
     const char *users[2];
-    const char *table[2]; /* w: a write; W: one of 3 s; v: one to another table; e: an error */
+    const char *table[2]; /* w: a write; W: one of 3 s; v: one to another table; e: an error; o: a
+ write with other content; n: a failed lookup */
 } drawings[] = {
     {"failover {'duration':3} found_unhealthy {'region':'us-east-1','duration':2} users_moved "
      "{'duration':1} user_errors {'count':6,'requests':10}",
@@ -132,6 +134,29 @@ static const struct drawing {
     {"!false_green", {"pppppp"}, {"wewwww"}},
 };
 
+static const struct drawing with_operations[] = {
+    {"failover {'duration':4} found_unhealthy {'region':'us-east-1','duration':2} users_moved "
+     "{'duration':1} operation_name {'count':10,'failed':6} operations_failed {'recovery':4}",
+     {"g!xxxxUxxD", "        gg g"},
+     {0}},
+    {"failover {'duration':{'at_least':0.5,'at_most':4.5}} operations_sparse",
+     {"g!xx  U D", "          g"},
+     {0}},
+    {"errors_unended {'region':'us-east-1'}", {"g!5g5g"}, {0}},
+    {"!errors_unended", {"g!5g5gD", "       g"}, {0}}, /* one success after a move */
+    {"errors_unended", {"g!5g5gDR", "       g"}, {0}},
+    {"users_untried {'verb':'process.kill'}", {"gg!"}, {0}},
+    {"failed_before {'count':1} failover_none", {"5gg!gg"}, {0}},
+    {"user_errors {'periods':2}", {"5-5Dg+ R5gg"}, {0}},
+    {"failover_none", {"ggl"}, {0}},
+    {"operation_name {'failed':1}", {"gglg"}, {0}},
+    {"failover_none", {"Rggggggg"}, {" ewewewew"}},
+    {"perhaps_hidden", {"Rgggggggg"}, {" eoeoeoeo"}},
+    {"failover {'duration':{'at_most':2.5}}", {"R!ggggggggg"}, {" wwwwoeoooo"}},
+    {"perhaps_hidden", {"Rgggggggg"}, {" wnnnnnnw"}},
+    {"failover_none", {"Rgggggggg"}, {" wnnnnnnw", "   wwwww"}},
+};
+
 static char letter_at(const char *line, size_t step)
 {
     return line != NULL && step < strlen(line) ? line[step] : ' ';
@@ -147,23 +172,35 @@ static void draw(struct evidence *evidence, const struct drawing *drawing, uint8
     const struct history_op op = {began_ns,
                                   began_ns,
                                   at_ns,
+                                  .digest = call == 'o',
                                   .table = call == 'v',
+                                  .role = call == 'n' ? HISTORY_EVIDENCE : HISTORY_REQUEST,
+                                  .probe = call == 'n',
+                                  .lookup = call == 'n',
                                   .region = region,
                                   .action = HISTORY_ACTION_REPLACES,
-                                  .outcome = call == 'e' ? HISTORY_INFO : HISTORY_OK};
+                                  .outcome =
+                                      call == 'e' || call == 'n' ? HISTORY_INFO : HISTORY_OK};
     if (user == '!')
         *evidence_fault(evidence) = (struct evidence_fault){
             .verb = VERB_PROCESS_KILL, .regions = 1u << region, .from_ns = at_ns};
     else if (user != ' ')
         user_log_add(&evidence->user_log, (enum user_kind)(strchr(letters, user) - letters), region,
                      at_ns, at_ns);
+    static const char outcomes[] = "g54 l";
+    const char *outcome = strchr(outcomes, user == 'x' ? '5' : user);
+    if (user != ' ' && outcome != NULL && evidence->operations.source != OPERATIONS_NONE) {
+        struct operation row =
+            operation_make((enum operation_outcome)(outcome - outcomes), at_ns, at_ns, 0);
+        row.region = region & 1u;
+        assert_true(operation_log_add(&evidence->operations, row));
+    }
     if (call != ' ')
         history_append(&evidence->history, &op, NULL);
 }
 
-static void each_drawing_is_told_as_it_was(void **state)
+static void check_drawings(const struct drawing *first, size_t count, enum operation_source source)
 {
-    (void)state;
     struct scenario scenario cleanup(scenario_deinit);
     struct buf text cleanup(buf_deinit) = {0};
     scenario_init(&scenario);
@@ -172,20 +209,31 @@ static void each_drawing_is_told_as_it_was(void **state)
         bytes_literal("{name: a, cluster: {regions: [us-east-1, eu-west-1]}, "
                       "workload: {exec: a}, service: {exec: a}, phases: [{for: 1s}]}"),
         &text));
-    for (const struct drawing *at = drawings; at < drawings + array_len(drawings); at++) {
+    for (const struct drawing *at = first; at < first + count; at++) {
         struct evidence evidence cleanup(evidence_deinit);
         struct outcome outcome cleanup(outcome_deinit) = {0};
         scenario.service.policy = strstr(at->notes, "manual") || strstr(at->notes, "nobody_moved")
                                       ? SERVICE_MANUAL
                                       : SERVICE_FAILOVER;
         evidence_init(&evidence, &scenario);
+        evidence.operations = (struct operation_log){source, .stopped_ns = 2 * ZERO_NS};
+        evidence.tally.promised = source != OPERATIONS_NONE;
+        evidence.ongoing = source != OPERATIONS_NONE;
         for (size_t i = 0; i < 64; i++)
             draw(&evidence, at, i % 2, i / 2);
         outcome_init(&outcome, &evidence);
         measure_service(&outcome);
+        measure_operations(&outcome);
         measure_users(&outcome);
         assert_summary(&outcome, at->notes);
     }
+}
+
+static void each_drawing_is_told_as_it_was(void **state)
+{
+    (void)state;
+    check_drawings(drawings, array_len(drawings), OPERATIONS_NONE);
+    check_drawings(with_operations, array_len(with_operations), OPERATIONS_OF_SWITCH);
 }
 
 static void a_full_log_forgets_requests_but_not_states(void **state)

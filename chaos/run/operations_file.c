@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The file in which a program reports its users' operations. It is read when the run is over,
+ * because parsing would delay the front door's requests, and because only then all steps of the
+ * wall clock are known. Only a phase that waits for the first success reads it earlier. */
+
+#include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "chaos/base/text/file.h"
+#include "chaos/base/text/text.h"
+#include "chaos/run/run_internal.h"
+#include "conflict/base/array.h"
+
+enum { CHUNK_BYTES = 1 << 18 };
+
+bool operations_file_create(struct run *run, struct buf *error)
+{
+    char *path cleanup(text_release) = text_new("%s/operations.log", run->output.directory);
+    (void)unlink(path); /* a process of an earlier run may still append to it */
+    if (!run_has_program(run))
+        return true;
+    if (file_write(path, BYTES_NONE))
+        run->operations.path = realpath(path, NULL);
+    return run->operations.path != NULL ||
+           text_fail(error, "%s can't be written: %s", path, strerror(errno));
+}
+
+static struct operation_clock clock_of(const struct run *run, uint64_t stopped_ns)
+{
+    return (struct operation_clock){run->evidence.began_ns, run->evidence.began_wall_ms,
+                                    &run->evidence.incidents, stopped_ns, uv_hrtime()};
+}
+
+/* Feeds the reader from *offset on, up to the size that the file has now, and at most len_max
+ * bytes. False: the file cannot be read. */
+static bool feed(const char *path, off_t *offset, off_t len_max, struct operation_reader *reader)
+{
+    const int fd cleanup(file_close) = file_open_regular(path, O_RDONLY);
+    uint8_t *chunk cleanup(array_free) = xmalloc(CHUNK_BYTES);
+    const off_t size = fd < 0 ? -1 : lseek(fd, 0, SEEK_END), first = *offset;
+    while (*offset < size && *offset - first < len_max) {
+        ssize_t len = pread(fd, chunk, CHUNK_BYTES, *offset);
+        if (len <= 0)
+            return false;
+        operation_reader_feed(reader, bytes_make(chunk, (size_t)len));
+        *offset += len;
+    }
+    return size >= 0;
+}
+
+/* A line that cannot be read ends the wait too, so that the report soon names it. */
+bool operations_file_has_success(struct run *run, uint64_t since_ns)
+{
+    struct operations_file *file = &run->operations;
+    if (file->path == NULL)
+        return false;
+    file->reader.log = &file->log;
+    file->reader.clock = clock_of(run, UINT64_MAX);
+    (void)feed(file->path, &file->offset, 8 * CHUNK_BYTES, &file->reader);
+    file->log.count = 0;
+    return file->reader.last_success_ns > since_ns || file->log.unread.count > 0;
+}
+
+void operations_file_conclude(struct run *run)
+{
+    const struct operations_file *file = &run->operations;
+    struct evidence *evidence = &run->evidence;
+    if (file->path == NULL)
+        return;
+    struct operation_log log = {.stopped_ns =
+                                    file->stopped_ns != 0 ? file->stopped_ns : evidence->ended_ns};
+    struct operation_reader reader = {&log, .clock = clock_of(run, log.stopped_ns)};
+    off_t size = 0;
+    if (!feed(file->path, &size, INT64_MAX, &reader) && log.unread.count++ == 0) {
+        log.source = OPERATIONS_OF_PROGRAM;
+        log.unread.first_line = reader.line_count + 1;
+        log.unread.why = evidence_text(evidence, "%s", file_error());
+    }
+    operation_reader_finish(&reader, file->exited_ns != 0 ? file->exited_ns : log.stopped_ns);
+    operation_reader_deinit(&reader);
+    if (size == 0)
+        (void)unlink(file->path);
+    if (log.source == OPERATIONS_NONE)
+        return;
+    operation_log_deinit(&evidence->operations);
+    evidence->operations = log;
+}
+
+void operations_file_deinit(struct operations_file *file)
+{
+    operation_reader_deinit(&file->reader);
+    operation_log_deinit(&file->log);
+    free(file->path);
+}

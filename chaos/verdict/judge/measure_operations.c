@@ -1,0 +1,336 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the definition of chaos/verdict/operations/recovery.h to a run's faults and operations,
+ * and gives the measurements that rest on it. */
+
+#include "chaos/verdict/history/items.h"
+#include "chaos/verdict/judge/judge.h"
+#include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/judge/untested.h"
+#include "conflict/base/array.h"
+
+#define CLOSE_NS UINT64_C(1000000000) /* bounds that are no further apart read as one figure */
+
+static bool is_of_switch(const struct outcome *outcome)
+{
+    return outcome->evidence->operations.source == OPERATIONS_OF_SWITCH;
+}
+
+/* ---- Disturbances ---- */
+
+static void add_faults(const struct outcome *outcome, uint64_t first_ns, struct disturbance *all,
+                       uint32_t *count)
+{
+    const struct evidence *evidence = outcome->evidence;
+    const uint64_t stopped_ns =
+        evidence->ongoing ? RECOVERY_NEVER : evidence->operations.stopped_ns;
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        uint64_t to_ns = fault->to_ns != 0 ? fault->to_ns : RECOVERY_NEVER;
+        if (!measure_may_hurt(fault) || scenario_verb_has(fault->verb, VERB_ENDS_OTHERS) ||
+            (evidence->unscripted && to_ns < first_ns))
+            continue;
+        numbers_lower(&to_ns, stopped_ns);
+        numbers_raise(&to_ns, fault->from_ns);
+        all[(*count)++] =
+            (struct disturbance){fault->from_ns, to_ns, fault->regions,
+                                 measure_stops_region(fault)             ? DISTURBANCE_STOP
+                                 : fault->verb == VERB_REPLICATION_PAUSE ? DISTURBANCE_PAUSE
+                                                                         : DISTURBANCE_OTHER_FAULT,
+                                 .fault = i};
+    }
+}
+
+/* Adds each change of a routing control. A log begins with the state of each, which is none. */
+static void add_routing(const struct outcome *outcome, struct disturbance *all, uint32_t *count)
+{
+    uint64_t known = 0;
+    user_log_each(row, &outcome->user_log) {
+        if (row->kind != USER_ON && row->kind != USER_OFF)
+            continue;
+        if (known >> row->region & 1)
+            all[(*count)++] = (struct disturbance){
+                row->to_ns, row->to_ns, UINT64_C(1) << row->region, .kind = DISTURBANCE_ROUTING};
+        known |= UINT64_C(1) << row->region;
+    }
+}
+
+static void find_move(const struct user_log *log, struct disturbance *outage)
+{
+    uint64_t returned = 0;
+    for (uint32_t i = user_log_find(log, outage->from_ns);
+         i < log->count && log->rows[i].to_ns < outage->to_ns; i++) {
+        const struct user_row *row = &log->rows[i];
+        uint64_t bit = row->to_ns > outage->from_ns ? UINT64_C(1) << row->region : 0;
+        returned |= row->kind == USER_ROUTED ? bit : 0;
+        if (row->kind == USER_DRAINED && (outage->regions & bit) != 0) {
+            outage->moved_regions |= bit;
+            outage->moved_ns = row->to_ns;
+        }
+    }
+    outage->moved_regions &= ~returned;
+}
+
+static void list_disturbances(struct outcome *outcome, uint64_t first_ns)
+{
+    struct operation_figures *found = &outcome->operations;
+    struct disturbance *all = arena_calloc(
+        &outcome->arena, (size_t)outcome->evidence->fault_count + outcome->user_log.count + 1,
+        sizeof(*all));
+    uint32_t count = 0;
+    add_faults(outcome, first_ns, all, &count);
+    add_routing(outcome, all, &count);
+    found->disturbances = all;
+    found->disturbance_count = recovery_join_disturbances(all, count);
+    for (uint32_t i = 0; i < found->disturbance_count && is_of_switch(outcome); i++)
+        if (all[i].kind == DISTURBANCE_STOP)
+            find_move(&outcome->user_log, &all[i]);
+}
+
+/* ---- Operations ---- */
+
+/* The first disturbance that follows an operation ends the time that shows what is usual. */
+static uint64_t find_calm_end(const struct operation_figures *found, uint64_t first_ns)
+{
+    for (uint32_t i = 0; i < found->disturbance_count; i++)
+        if (found->disturbances[i].from_ns > first_ns)
+            return found->disturbances[i].from_ns;
+    return UINT64_MAX;
+}
+
+/* Returns a copy of the operations as the definition takes them. The caller frees it. */
+static struct operation *copy_rows(const struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    struct operation *rows = xcalloc((size_t)log->count + 1, sizeof(*rows));
+    for (uint32_t i = 0; i < log->count; i++) {
+        struct operation *row = &rows[i];
+        *row = naming_apply(&outcome->operations.naming, log->rows[i]);
+        if (row->outcome == OPERATION_LEFT)
+            row->outcome = measure_has_given_up(outcome, row->region, row->wait_ns, row->end_ns)
+                               ? OPERATION_FAILED
+                               : OPERATION_UNFINISHED;
+    }
+    return rows;
+}
+
+/* Counts the bad writes during operations, where no write was good until all of these had ended. */
+static uint32_t count_contradicted(const struct outcome *outcome)
+{
+    const struct history *history = &outcome->history;
+    const size_t size = (size_t)history->count + 1;
+    uint64_t *bad cleanup(array_free) = xcalloc(size, sizeof(*bad));
+    uint64_t *good cleanup(array_free) = xcalloc(size, sizeof(*good));
+    uint64_t *covered_until cleanup(array_free) = xcalloc(size, sizeof(*covered_until));
+    uint32_t bad_count = 0, good_count = 0, count = 0;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (failover_is_write(op))
+            *(history_is_good(op) ? &good[good_count++] : &bad[bad_count++]) = op->invoke_ns;
+    }
+    numbers_sort(bad, bad_count);
+    numbers_sort(good, good_count);
+    operations_each(row, &outcome->evidence->operations)
+        numbers_raise(&covered_until[numbers_below(bad, bad_count, row->start_ns)],
+                      row->outcome == OPERATION_OK ? row->end_ns : UINT64_MAX);
+    for (uint32_t i = 0; i < bad_count; i++) {
+        numbers_raise(&covered_until[i + 1], covered_until[i]);
+        count += covered_until[i] > bad[i] && covered_until[i] != UINT64_MAX &&
+                 numbers_below(good, good_count, bad[i]) ==
+                     numbers_below(good, good_count, covered_until[i]);
+    }
+    return count;
+}
+
+/* Whether the failures may be the end of earlier ones, which the span leaves out. */
+static bool has_begun_earlier(const struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    const struct operation_figures *found = &outcome->operations;
+    const struct disturbance *first = found->disturbances;
+    bool within_stop = outcome->evidence->recent && found->disturbance_count > 0 &&
+                       first->kind == DISTURBANCE_STOP &&
+                       first->from_ns <= outcome->evidence->began_ns &&
+                       first->to_ns > found->figures.all.from_ns;
+    return log->forgotten_ns != 0 ||
+           (found->figures.all.to_ns != 0 &&
+            (within_stop || (log->failed_before_ns != 0 &&
+                             log->failed_before_ns + CLOSE_NS > found->figures.all.from_ns)));
+}
+
+bool measure_operations_decide(const struct outcome *outcome)
+{
+    return outcome_has_operations(outcome) && outcome->scenario->workload.no_failover.count == 0;
+}
+
+void measure_operations(struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    struct operation_figures *found = &outcome->operations;
+    uint64_t first_ns = UINT64_MAX;
+    if (!outcome_has_operations(outcome))
+        return;
+    operations_each(row, log)
+        numbers_lower(&first_ns, row->start_ns);
+    list_disturbances(outcome, first_ns);
+    naming_choose(log, find_calm_end(found, first_ns), &outcome->arena, &found->naming);
+    struct operation *rows cleanup(array_free) = copy_rows(outcome);
+    struct recovery_history history = {rows, log->count, found->disturbances,
+                                       found->disturbance_count};
+    recovery_sort(&history);
+    recovery_measure(&history, false, &found->figures);
+    found->spread_ns = found->figures.spread_ns;
+    found->required =
+        measure_operations_decide(outcome) && (outcome->scenario->workload.must_recover ||
+                                               judge_has_threshold(outcome, METRIC_FAILED_OVER));
+    if (measure_find_unrecovered(outcome) != NULL)
+        recovery_measure(&history, true, &found->figures);
+    found->began_earlier = has_begun_earlier(outcome);
+    if (!is_of_switch(outcome) && found->figures.counts[OPERATION_FAILED] == 0)
+        found->contradicted = count_contradicted(outcome);
+}
+
+/* ---- `failed_over` ---- */
+
+const struct disturbance *measure_find_unrecovered(const struct outcome *outcome)
+{
+    const struct operation_figures *found = &outcome->operations;
+    for (uint32_t i = 0; i < found->disturbance_count && found->required; i++)
+        if (found->disturbances[i].unrecovered)
+            return &found->disturbances[i];
+    return NULL;
+}
+
+static bool has_strong_table(const struct versions *versions)
+{
+    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++)
+        if (versions->tables[i].final.ever_strong)
+            return true;
+    return false;
+}
+
+static struct failover_outage judge_outage(const struct outcome *outcome,
+                                           const struct disturbance *outage,
+                                           const uint64_t *first_request_ns)
+{
+    const struct user_hidden *hidden = &outcome->users.hidden;
+    struct failover_outage judged = {outage->from_ns, outage->to_ns, FAILOVER_MOVED,
+                                     .region = (uint8_t)__builtin_ctzll(outage->regions)};
+    bool hides = is_of_switch(outcome) && hidden->count > 0 &&
+                 hidden->span.from_ns < outage->to_ns &&
+                 (hidden->open || !failover_is_pause(hidden->span.to_ns, outage->to_ns));
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        if (outage->regions >> i & 1 && first_request_ns[i] > outage->from_ns)
+            judged = (struct failover_outage){outage->from_ns, outage->to_ns, FAILOVER_IDLE,
+                                              .region = i};
+    if (outage->unrecovered || hides)
+        judged.conduct = FAILOVER_USERS_STAYED;
+    return judged;
+}
+
+static void keep_worst(struct outcome *outcome, struct failover_outage outage)
+{
+    if (outage.conduct > outcome->worst_outage.conduct)
+        outcome->worst_outage = outage;
+}
+
+/* A service may hide its errors from the switch, so a table that did not move still counts. */
+void measure_operations_outages(struct outcome *outcome)
+{
+    const struct operation_figures *found = &outcome->operations;
+    uint64_t first_request_ns[HISTORY_REGIONS_MAX];
+    if (!measure_operations_decide(outcome))
+        return;
+    untested_find_first_requests(outcome, first_request_ns);
+    outcome->worst_outage = (struct failover_outage){0};
+    for (uint32_t i = 0; i < found->disturbance_count; i++) {
+        const struct disturbance *each = &found->disturbances[i];
+        if (each->regions != 0 &&
+            (each->kind == DISTURBANCE_STOP ||
+             (each->kind == DISTURBANCE_PAUSE && has_strong_table(outcome->versions))))
+            keep_worst(outcome, judge_outage(outcome, each, first_request_ns));
+    }
+    for (uint32_t i = 1; i < outcome->table_count && is_of_switch(outcome); i++)
+        if (outcome->worst_outage.conduct != FAILOVER_USERS_STAYED)
+            keep_worst(outcome, outcome->tables[i].worst_outage);
+}
+
+/* ---- Ranges ---- */
+
+static bool has_finished_any(const struct recovery_figures *figures)
+{
+    return figures->counts[OPERATION_OK] + figures->counts[OPERATION_FAILED] +
+               figures->counts[OPERATION_REJECTED] >
+           0;
+}
+
+/* Whether some operations may be missing, or may yet fail. */
+static bool is_open(const struct operation_figures *found)
+{
+    const struct recovery_bound *most = &found->figures.most;
+    return found->began_earlier || !has_finished_any(&found->figures) ||
+           (most->doubt == RECOVERY_HANGING && most->disturbance == NULL) ||
+           most->doubt == RECOVERY_UNTRIED;
+}
+
+static double time_of(uint64_t ns)
+{
+    return ns == RECOVERY_NEVER ? INFINITY : (double)ns;
+}
+
+/* A short wait says nothing of a time that has no upper bound. */
+static struct range range_without_end(const struct recovery_figures *figures, uint64_t least_ns)
+{
+    return figures->all.to_ns == 0 && least_ns < CLOSE_NS
+               ? range_unknown(RANGE_OPERATIONS)
+               : range_between((double)least_ns, INFINITY, RANGE_OPERATIONS);
+}
+
+struct range measure_operations_failover(const struct outcome *outcome)
+{
+    const struct recovery_figures *figures = &outcome->operations.figures;
+    const struct user_hidden *hidden = &outcome->users.hidden;
+    const double least = (double)figures->least_ns, most = time_of(figures->most.ns);
+    const double hidden_ns = hidden->open ? INFINITY : (double)user_span_ns(hidden->span);
+    if (is_open(&outcome->operations) || isinf(most))
+        return range_without_end(figures, figures->least_ns);
+    if (is_of_switch(outcome) && hidden_ns > most)
+        return range_between(least, hidden_ns, RANGE_ERRORS_HIDDEN);
+    return range_between(least, most, most - least <= CLOSE_NS ? RANGE_CLOSE : RANGE_OPERATIONS);
+}
+
+/* Users might have had errors for as long as no operation shows otherwise. */
+struct range measure_of_user_outage(const struct outcome *outcome,
+                                    const struct scenario_expect *expect)
+{
+    const struct operation_figures *found = &outcome->operations;
+    const struct recovery_failures *all = &found->figures.all;
+    if (!outcome_has_operations(outcome))
+        return measure_released_outage(outcome, expect);
+    uint64_t ns = all->to_ns - all->from_ns;
+    numbers_raise(&ns, all->to_ns != 0 ? USER_BRIEF_NS : 0);
+    if (is_open(found) || found->spread_ns == RECOVERY_NEVER)
+        return range_without_end(&found->figures, ns);
+    return range_between((double)ns,
+                         (double)(ns + (found->spread_ns > CLOSE_NS ? found->spread_ns : 0)),
+                         RANGE_OPERATIONS);
+}
+
+struct range measure_of_user_errors(const struct outcome *outcome)
+{
+    const uint64_t *counts = outcome->operations.figures.counts;
+    if (!outcome_has_operations(outcome))
+        return measure_released_errors(outcome);
+    if (is_open(&outcome->operations))
+        return range_unknown(RANGE_OPERATIONS);
+    return range_exact(
+        (double)counts[OPERATION_FAILED] /
+        (double)(counts[OPERATION_OK] + counts[OPERATION_FAILED] + counts[OPERATION_REJECTED]));
+}
+
+struct range measure_of_failed_operations(const struct outcome *outcome)
+{
+    const double count = (double)outcome->operations.figures.counts[OPERATION_FAILED];
+    if (!outcome_has_operations(outcome))
+        return range_unknown(RANGE_NO_OPERATIONS);
+    return range_between(count, is_open(&outcome->operations) ? INFINITY : count, RANGE_OPERATIONS);
+}

@@ -1,0 +1,151 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""Drills of a program that reports its operations: the verdicts, the saved files, and odd lines.
+random_operations_test.py compares the figures with the programs' own records."""
+
+import concurrent.futures
+import gzip
+import json
+import os
+import shutil
+import subprocess
+import sys
+import tempfile
+import unittest
+import xml.etree.ElementTree
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import BUILD, DEADLINE, EUROPE, LIVE, PROGRAMS, TIDEMARK, USA, main
+
+PASS, ERROR, UNKNOWN, SLOW = 0, 2, 3, 4
+TABLE = {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST",
+         "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+         "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
+         "Replicas": [{"RegionName": USA}, {"RegionName": EUROPE}]}
+HOSTILE = '<script>alert(1)</script> [a](b) {x} \x1b[2J\n\u202e|`%s'
+ODD_LINES = {"broken JSON": '{"id": 1, "start": ',
+             "an end before its start": '{"start": NOW99, "end": NOW, "ok": true}',
+             "milliseconds": '{"start": NOWe3, "end": NOWe3, "ok": true}',
+             "an id twice": '{"id": 0, "start": NOW}'}
+DRILLS = {  # the outage, the drill's options, and the program's
+    "moves": ("crash", ["--failover", "1m"], [f"name={HOSTILE}"]),
+    "stays": ("errors", [], ["stays"]),
+    "stays on purpose": ("crash", ["--no-failover", "--failover", "1m"], ["stays"]),
+    "too slow": ("crash", ["--failover", "100ms"], ["stays"]),
+    "reads": ("crash", ["--failover", "1m"], ["reads"]),
+    "reads, with an RPO": ("crash", ["--rpo", "1m"], ["reads"]),
+    "lies": ("crash", [], ["stays", "lies"]),
+    "another Region": ("crash", ["--lose", EUROPE], []),
+    "100 MB": ("isolated", [], ["huge"]),
+    **{name: ("isolated", [], [f"line={line}"]) for name, line in ODD_LINES.items()},
+}
+
+
+class Drill:
+    def __init__(self, folder, outage, options, words):
+        self.folder, self.run = folder, folder / "out" / outage
+        folder.mkdir()
+        (folder / "table.json").write_text(json.dumps(TABLE))
+        self.done = self.command("drill", "--outages", outage, "--tables", "table.json", "--before", "500ms", "--for",
+                                 "3s", "--after", "2s", "--out", "out", "--markdown", "out.md", *options, "--",
+                                 sys.executable, "-S", f"{PROGRAMS}/reporting_program.py", *words)
+
+    def command(self, *words):
+        return subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True, check=False,
+                              env={**os.environ, "PYTHONPATH": str(LIVE), "TIDEMARK_BUILD": BUILD},
+                              timeout=6 * DEADLINE)
+
+
+class Drills(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        place = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        with concurrent.futures.ThreadPoolExecutor(5) as pool:
+            cls.drills = dict(zip(DRILLS, pool.map(lambda name: Drill(place / name, *DRILLS[name]), DRILLS)))
+
+    def report(self, name, code):
+        """Returns the run's report, once a recheck has given the same."""
+        drill = self.drills[name]
+        self.assertEqual(drill.done.returncode, code, drill.done.stdout + drill.done.stderr)
+        row, = json.loads((drill.folder / "out/outages.json").read_text())["rows"]
+        self.assertEqual(("advice" in row, row["estimated"]), (code != PASS, False), row)
+        self.assertEqual(drill.command("chaos", "recheck", drill.run, "--out", "again").returncode, code)
+        report = notes.of_run(drill.run)
+        self.assertEqual(notes.of_run(drill.folder / "again"), report)
+        notes.check_explained(report)
+        return report
+
+    def test_a_failover_has_one_figure_and_both_bounds(self):
+        report = self.report("moves", PASS)
+        lines = map(json.loads, (self.drills["moves"].run / "operations.log").read_text().splitlines())
+        self.assertEqual(report["figures"]["failed_operations"], sum(line.get("ok") is False for line in lines))
+        self.assertEqual(report["figures"]["failed_operations"], report["operations"]["names"][0]["failed"])
+        self.assertEqual(report["figures"]["failover"], report["bounds"]["failover"]["at_most"])
+        self.assertLess(report["bounds"]["failover"]["at_least"], report["figures"]["failover"])
+        self.assertEqual((report["figures"]["failed_over"], report["operations"]["source"]), (True, "program"))
+        notes.one(report, "failover", estimated=False)
+        notes.none(report, "no_retry", "unlimited_unretried", "wait", "operations_contradicted")
+
+    def test_names_and_errors_stay_text(self):
+        drill = self.drills["moves"]
+        recheck = drill.command("chaos", "recheck", drill.run)
+        whole = drill.command("chaos", "run", drill.run / "scenario.yaml", "--out", "whole", "--markdown", "whole.md")
+        name, = notes.of_run(drill.run)["operations"]["names"]
+        self.assertEqual((name["name"][:36], name["error"]), (HOSTILE[:36], name["name"]))
+        self.assertIn("alert(1)", whole.stdout)
+        page, markdown = (drill.run / "report.html").read_text(), (drill.folder / "whole.md").read_text()
+        self.assertIn("&lt;script&gt;alert(1)", page)
+        self.assertNotIn("<script>alert", page + markdown)
+        self.assertNotIn("[a](b)", markdown)
+        self.assertNotRegex(recheck.stdout + whole.stdout + page + markdown, "[\x1b\u202e]")
+        xml.etree.ElementTree.parse(drill.run / "junit.xml")
+
+    def test_a_row_needs_a_recovery_even_without_a_threshold(self):
+        report = self.report("stays", UNKNOWN)
+        self.assertIsNone(report["bounds"]["failover"]["at_most"])
+        notes.one(report, "no_recovery", required=True)
+        again = self.drills["stays"].command("chaos", "run", "out/errors/scenario.yaml", "--out", "printed")
+        self.assertEqual(again.returncode, UNKNOWN)
+
+    def test_a_wait_on_purpose_ends_with_the_outage(self):
+        report = self.report("stays on purpose", PASS)
+        self.assertGreater(report["bounds"]["failover"]["at_most"], 3)
+        notes.one(report, "did_not_fail_over", region=USA)
+
+    def test_a_broken_threshold_keeps_its_exit_code(self):
+        self.assertIsNone(self.report("too slow", SLOW)["figures"]["failed_over"])
+
+    def test_reads_are_enough_but_not_for_a_threshold_on_data(self):
+        notes.one(self.report("reads", PASS), "losses_untested")
+        self.assertEqual(notes.doubts(self.report("reads, with an RPO", UNKNOWN), "stranded_seconds"), ["only_reads"])
+
+    def test_a_journal_that_disagrees_gives_a_warning(self):
+        report = self.report("lies", PASS)
+        self.assertEqual(report["conclusion"], "warning")
+        self.assertGreater(notes.one(report, "operations_contradicted")["count"], 0)
+
+    def test_the_loss_of_an_unused_region_shows_nothing(self):
+        self.assertEqual(notes.doubts(self.report("another Region", UNKNOWN), "failed_over"), ["region_untested"])
+
+    def test_an_odd_line_is_named_and_prevents_a_pass(self):
+        for name in (*ODD_LINES, "100 MB"):
+            with self.subTest(name):
+                report = self.report(name, UNKNOWN)
+                notes.one(report, "operations_unread", line=2 if name == "an id twice" else 1)
+                self.assertIsNone(report["figures"]["failover"])
+
+    def test_a_recheck_needs_all_operations_of_its_own_run(self):
+        drill = self.drills["reads"]
+        saved = shutil.copytree(drill.run, drill.folder / "copy") / "operations.ndjson.gz"
+        lines = gzip.decompress(saved.read_bytes()).splitlines(keepends=True)
+        for content in (gzip.compress(b"".join(lines[1:])), gzip.compress(b"".join(lines[:-1])),
+                        (self.drills["moves"].run / saved.name).read_bytes()):
+            saved.write_bytes(content)
+            self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, ERROR)
+        saved.unlink()
+        self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, ERROR)
+
+
+if __name__ == "__main__":
+    main()

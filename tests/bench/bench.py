@@ -34,6 +34,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `narrowing` (search.py) times the search of a suite with three bugs, beside the suite alone.
 `narrowing-go` (search.py) does that for one Go package of 100 tests.
 `outages` (outages.py) times a drill of eight outages at once, beside the longest alone.
+`operations` (operations.py) times the judging of a million operations of users, and of ten million.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
@@ -82,6 +83,7 @@ import metrics
 import moves
 import neighbours
 import on_demand
+import operations
 import outages
 import peer_tls
 import queues
@@ -370,6 +372,9 @@ class Bench:
     def outages(self) -> list[Verdict]:
         return outages.measure()
 
+    def operations(self) -> list[Verdict]:
+        return operations.measure()
+
     def bulk(self) -> list[Verdict]:
         return bulk.bulk()
 
@@ -443,7 +448,7 @@ PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "do
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
          "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
-         "outages")
+         "outages", "operations")
 
 
 def read_options() -> argparse.Namespace:

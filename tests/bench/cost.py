@@ -270,14 +270,17 @@ class Costs:
         """Both proxies stand before one nginx, which shares the core of the load."""
         def run(servers: contextlib.ExitStack) -> Run:
             service, _ = servers.enter_context(nginx(LOAD_CORE))
-            cluster = PinnedCluster([USA], "os")
-            cluster.options += ("--service", f"{USA}=http://127.0.0.1:{service}", "--switch", "0")
-            port = int(servers.enter_context(cluster).status()["service"]["url"].rpartition(":")[2])
-            return self.warm_costs({"switch": plain_case((port, cluster.process.pid), "get"),
-                                    "nginx": plain_case(servers.enter_context(nginx(upstream=service)), "get")})
+            cases = {"nginx": plain_case(servers.enter_context(nginx(upstream=service)), "get")}
+            for whose, build in self.builds.items():
+                cluster = PinnedCluster([USA], "os", build)
+                cluster.options += ("--service", f"{USA}=http://127.0.0.1:{service}", "--switch", "0")
+                port = int(servers.enter_context(cluster).status()["service"]["url"].rpartition(":")[2])
+                cases["switch" + whose] = plain_case((port, cluster.process.pid), "get")
+            return self.warm_costs(cases)
 
         figures = self.measure(f"us a request in a proxy, {CONNECTIONS} connections", run)
-        return show([ratio("switch / nginx", figures["switch"], figures["nginx"], -1)])
+        return show([ratio("switch / nginx", figures["switch"], figures["nginx"], -1),
+                     *beside_other(figures, "switch", 1.1)])
 
     def strong(self) -> list[Verdict]:
         return [verdict for goal in STRONG_GOALS for verdict in self.strong_with(*goal)]

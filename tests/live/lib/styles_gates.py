@@ -5,6 +5,7 @@ A Run gets its thresholds before it starts, and gives one verdict. A Live gate c
 
 import contextlib
 import json
+import math
 import os
 import shlex
 import subprocess
@@ -14,6 +15,7 @@ import urllib.parse
 
 from lib import notes
 from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
+from lib.drill import json_lines
 from lib.styles_record import SETTLE_S, Record, Scan
 from programs.styles_program import HOME, NEIGHBOUR, STANDBY
 
@@ -28,6 +30,28 @@ SERVICE = {"exec": "exec " + shlex.join([*PROGRAM, "serve"]), "health": "/health
            "interval": "250ms", "threshold": 2, "ttl": "200ms"}
 OUTAGE_S = 3
 SCAN_AFTER_S = 1.5  # by then, the standby has applied all writes that reached it before the outage
+
+
+def table_file(table):
+    return {"TableName": table, "BillingMode": "PAY_PER_REQUEST",
+            "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
+            "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
+            "Replicas": [{"RegionName": HOME}, {"RegionName": STANDBY}]}
+
+
+def outage_of(out):
+    """Reads when a run's outage began and ended, in seconds of the monotonic clock. A lag is no outage."""
+    run, *events = json_lines(out / "events.ndjson")
+    fault, = (event for event in events if event["type"] == "fault" and event["verb"] != "replication.lag")
+    return [(run["began_ns"] + fault[member]) / 1e9 for member in ("from_ns", "to_ns")]
+
+
+def failover_bounds(report):
+    """Returns both bounds of the failover time in a run's figures.json. A missing upper bound is infinite."""
+    figure = report["figures"]["failover"]
+    bounds = report["bounds"].get("failover", {"at_least": figure, "at_most": figure})
+    at_least, at_most = (math.inf if bound == "never" else bound for bound in (bounds["at_least"], bounds["at_most"]))
+    return at_least or 0, math.inf if at_most is None else at_most
 
 
 def options_of(thresholds, table_option):
@@ -46,11 +70,7 @@ class Gate(contextlib.ExitStack):
             self.judges_stranded or not draw.repaired)
         self.save("switches.json", vars(self.switches))
         for table in self.switches.tables:
-            self.save(f"{table}.json", {
-                "TableName": table, "BillingMode": "PAY_PER_REQUEST",
-                "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
-                "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
-                "Replicas": [{"RegionName": HOME}, {"RegionName": STANDBY}]})
+            self.save(f"{table}.json", table_file(table))
         rules = [f"pk={NEIGHBOUR}*:{STANDBY}"] * self.switches.neighbour + [HOME]
         homes = {table: {"rules": rules, "settle": f"{SETTLE_S}s"} for table in self.switches.tables}
         self.save("cluster.json", {

@@ -31,6 +31,7 @@ class Switches:
     pause_s: float = 0.1
     shared_items: int = 0  # if not 0, all writes update so many items
     units: bool = False
+    operations: bool = False  # it reports each piece of work as an operation
     service: bool = False
     neighbour: bool = False  # a further thread writes items of its own in the standby, and keeps no record
     homes: bool = True  # the tables have home rules
@@ -62,6 +63,21 @@ class Request:
     end: float
     status: int  # 0 without a response
     ok: bool
+
+
+def append(path, **members):
+    with open(path, "ab", buffering=0) as file:
+        file.write(json.dumps(members).encode() + b"\n")
+
+
+@contextlib.contextmanager
+def operation(path, work, name, queued_s=0):
+    """Writes both lines of an operation, unless the path is None. The caller may set `ok` in the yielded line."""
+    if path:
+        append(path, id=work, name=name, start=time.time() - queued_s)
+    yield (line := {"ok": True})
+    if path:
+        append(path, id=work, end=time.time(), **line)
 
 
 def connect(variable, region, switches):
@@ -148,24 +164,27 @@ class Worker(threading.Thread):
             self.away_until = time.monotonic() + self.switches.away_s
         return self.send(self.switches.standby, work, step)
 
-    def do_work(self, work):
+    def do_work(self, work, count):
+        """Returns whether all steps succeeded."""
+        if self.switches.service:
+            return self.send(None, work, 0)
+        if self.switches.mistyped_every and count % self.switches.mistyped_every == 0:
+            return self.send(MISTYPED, work, len(self.steps) - 1)
         for step in range(len(self.steps)):
             while not self.send_with_failover(work, step):
                 if self.switches.on_error == "exit":
                     os._exit(0)  # any other code would fail a run by itself
                 if self.switches.on_error == "swallow" or os.path.exists("stop"):
-                    return
+                    return False
                 time.sleep(RETRY_PAUSE_S)
+        return True
 
     def run(self):
+        path = os.environ["TIDEMARK_OPERATIONS"] if self.switches.operations else None
         for count in itertools.count(1):
             work = str(count * len(self.switches.threads) + self.index)
-            if self.switches.service:
-                self.send(None, work, 0)
-            elif self.switches.mistyped_every and count % self.switches.mistyped_every == 0:
-                self.send(MISTYPED, work, len(self.steps) - 1)
-            else:
-                self.do_work(work)
+            with operation(path, work, f"thread {self.index}") as line:
+                line["ok"] = self.do_work(work, count)
             if count % self.switches.burst == 0:
                 time.sleep(self.switches.pause_s)
             if os.path.exists("stop"):

@@ -2,6 +2,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """A payment service for `tidemark drill`. It charges ten orders a second, and logs each as a line of JSON.
 
+Each charge is an operation, which the service reports to Tidemark. Orders arrive on a schedule, as users do, so they
+queue up behind a slow call. That time counts as part of their wait.
+
 Payments are collected in a batch, which is one item. A payment keeps its id over all tries, so it counts once.
 After a failover the service opens a new batch, because the other Region may lack the old one's last payments.
 A failback is planned, so the service waits until its home has the whole batch, and then continues it.
@@ -23,6 +26,7 @@ from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
 HOME, STANDBY = "us-east-1", "eu-west-1"
+ORDERS_A_SECOND = 10
 TRIES = 2  # in one Region
 PROBE_SECONDS = 2
 CATCH_UP_SECONDS = 1.5
@@ -33,6 +37,12 @@ MISTAKES = {
     "--trust-500": "take a 500 for 'not written', and charge again under a new id",
     "--early-failback": "return home as soon as it responds",
 }
+
+
+def report(**line: object) -> None:
+    """Appends the start or the end of an operation. Tidemark measures the failover time from these lines."""
+    with open(os.environ["TIDEMARK_OPERATIONS"], "a", encoding="utf-8") as file:
+        file.write(json.dumps(line) + "\n")
 
 
 def open_table(region: str, connect_timeout: float, read_timeout: float) -> Any:
@@ -59,17 +69,11 @@ class Payments:
         read_timeout = 60 if mistakes.no_timeouts else 1.5
         self.mistakes = mistakes
         self.tables = {region: open_table(region, connect_timeout, read_timeout) for region in (HOME, STANDBY)}
-        self.region, self.batch, self.probed, self.order = HOME, new_id(), 0.0, 0
-        for table in self.tables.values():
-            table.meta.client.meta.events.register("before-sign.dynamodb.UpdateItem", self.name_order)
-
-    def name_order(self, request: Any, **_: Any) -> None:
-        """Tells Tidemark which tries belong together, since a retry in a new batch writes another item."""
-        request.headers["x-tidemark-unit"] = f"order-{self.order}"
+        self.region, self.batch, self.probed = HOME, new_id(), 0.0
 
     def charge(self, order: int) -> str:
         """Tries until a Region takes the payment, and returns it."""
-        self.order, payment = order, f"{order}/{new_id()}"
+        payment = f"{order}/{new_id()}"
         while True:
             for _ in range(TRIES):
                 try:
@@ -111,14 +115,16 @@ def main() -> None:
     for option, effect in MISTAKES.items():
         parser.add_argument(option, action="store_true", help=effect)
     service = Payments(parser.parse_args())
+    opened = time.time()
     for order in itertools.count():
-        began = time.monotonic()
+        arrived = opened + order / ORDERS_A_SECOND
+        time.sleep(max(0, arrived - time.time()))
+        report(id=order, name="charge", start=arrived)  # before the work, so that a call that hangs is seen
         payment = service.charge(order)
-        print(json.dumps({"payment": payment, "region": service.region, "began": began, "done": time.monotonic()}),
-              flush=True)
+        report(id=order, end=time.time(), ok=True)  # a service that gives up reports ok=False
+        print(json.dumps({"payment": payment, "region": service.region, "waited": time.time() - arrived}), flush=True)
         if service.region != HOME and time.monotonic() > service.probed + PROBE_SECONDS:
             service.try_failback(payment)
-        time.sleep(0.1)
 
 
 if __name__ == "__main__":

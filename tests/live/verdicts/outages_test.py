@@ -34,8 +34,9 @@ APP = Path(ROOT, "docs/examples/payments")
 STRONG = "      MultiRegionConsistency: STRONG\n      GlobalTableWitnesses: [{Region: us-east-2}]\n"
 HOSTILE = "<img src=x onerror=alert(1)> | [a](http://b.example) ]]> \x1b[31m"
 # It starts much faster than boto3. Its words say how it ends: `crash` and `quit` at the first error, `once` at once.
+# It reports operations only with `report`.
 WRITER = f"""
-import itertools, os, sys, time
+import itertools, json, os, sys, time
 os.environ["TIDEMARK_BUILD"] = "{os.path.dirname(TIDEMARK)}"
 sys.path.insert(0, "{ROOT}/tests/live")
 from lib.cluster import ApiError, Client, Unknown
@@ -49,12 +50,18 @@ def put(region, key):
         return False
     print(key, flush=True)
     return True
+def report(**line):
+    if "report" in sys.argv:
+        with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
+            file.write(json.dumps(line) + "\\n")
 if "list" in sys.argv:
     sys.exit(print(*(item["id"]["S"] for item in Client("{USA}", port).call("Scan", TableName="payments")["Items"])))
 regions = ["{EUROPE}"] if "away" in sys.argv else ["{USA}"] if "stay" in sys.argv else ["{USA}", "{EUROPE}"]
 for number in itertools.count():
+    report(id=number, start=time.time())
     while not any(put(region, f"k{{number}}") for region in regions):
         time.sleep(0.02)
+    report(id=number, end=time.time(), ok=True)
     if "once" in sys.argv:
         break
     time.sleep(0.02)
@@ -92,6 +99,9 @@ class Case(unittest.TestCase):
         OpenApiCheck().component("Comparison", table)
         return {row["name"]: row for row in table["rows"]}
 
+    def remarks(self, out):
+        return [remark["label"] for remark in json.loads((self.folder / out / "outages.json").read_text())["remarks"]]
+
     def junit(self):
         """Returns the kind of each case that did not pass."""
         return {case.get("name"): part.tag for case in ElementTree.parse(self.folder / "out/junit.xml").iter("testcase")
@@ -111,6 +121,7 @@ class Options(Case):
             self.assertEqual([name for name, scenario in scenarios.items() if key in scenario["expect"]], names, key)
         for name, scenario in scenarios.items():
             self.assertEqual((scenario["phases"][-2]["for"], scenario["cluster"]["realistic"]), ("35s", True))
+            self.assertIs(scenario["workload"]["must_recover"], True)
             (self.folder / name).write_text(json.dumps(scenario))
         self.tidemark(0, "chaos", "check", *OUTAGES)
 
@@ -118,8 +129,12 @@ class Options(Case):
         scenario = self.printed("--tables", "strong.yaml", "--cluster", "homes.yaml", "--lose", EUROPE)["isolated"]
         self.assertEqual((scenario["cluster"]["regions"], scenario["cluster"]["witness"]), ([EUROPE, USA], "us-east-2"))
         self.assertEqual(scenario["expect"], {"failed_over": True, "survived": True})
-        self.assertEqual(scenario["phases"][0]["until"], {"writes": 1, "regions": [EUROPE], "timeout": "60s"})
+        self.assertEqual(scenario["phases"][0]["until"], {"served": True, "regions": [EUROPE], "timeout": "60s"})
         self.assertEqual(scenario["phases"][2]["for"], "20s")
+
+    def test_no_failover_requires_no_recovery(self):
+        for scenario in self.printed("--tables", "tables.yaml", "--no-failover").values():
+            self.assertNotIn("must_recover", scenario["workload"])
 
     def test_the_budget_covers_a_long_outage_in_both_forms(self):
         single = json.loads(self.tidemark(0, "drill", "--cluster", "homes.yaml", "--lose", USA, "--for", "11m",
@@ -192,6 +207,22 @@ class Rows(Case):
             self.assertEqual(self.table["settings"]["thresholds"], "--missing 9")
             notes.one(notes.of_run(self.folder / "out" / outage), "stopped_writing")
             self.assertEqual(self.junit(), {outage: "skipped", "drill": "error"})
+
+    def test_an_estimate_is_marked_and_has_a_warning_if_errors_outlast_the_threshold(self):
+        # The writer tries the failing Region first each time, so its waits are short and its errors go on.
+        # Each row has one other warning, because some writes take effect in both Regions.
+        for out, seconds, words, estimated, warnings in (("outlasted", 2, [], True, 2), ("within", 20, [], True, 1),
+                                                         ("measured", 2, ["report"], False, 1)):
+            with self.subTest(out):
+                row = self.drill(0, "errors", *SHORT, "--failover", f"{seconds}s", "--", *WRITE, *words,
+                                 out=out)["errors"]
+                self.assertTrue(2 < row["figures"]["error_span"] < 20, row)
+                self.assertEqual((row["estimated"], self.remarks(out).count("Estimate")), (estimated, int(estimated)))
+                self.assertGreater(row["figures"]["repeated_writes"], 0)
+                self.assertEqual(len(row["warnings"]), warnings, row["warnings"])
+        table = json.loads(self.tidemark(0, "compare", "within", "measured", "--json").stdout)
+        self.assertEqual([row["estimated"] for row in table["rows"]], [True, False])
+        self.assertIn("Estimate", [remark["label"] for remark in table["remarks"]])
 
     def test_a_run_that_ends_before_its_outage_is_the_last(self):
         for code, program in (2, ["sh", "-c", "echo no such module; exit 1"]), (3, [*WRITE, "away", "once"]):
@@ -299,9 +330,13 @@ class Examples(Case):
     def test_the_correct_program_passes_with_the_figures_of_its_own_log(self):
         for name, row in self.payments(0, "all").items():
             run = self.folder / row["folder"]
-            longest = max(line["done"] - line["began"] for line in json_lines(run / "exec.log"))
-            least, most = row["bounds"].get("failover", dict.fromkeys("ab", row["figures"]["failover"])).values()
-            self.assertTrue(least - 0.5 <= longest <= most + 0.5, (name, least, longest, most))
+            waits = [line["waited"] for line in json_lines(run / "exec.log")]
+            # The first orders wait for a cold start, which is over before the fault.
+            self.assertAlmostEqual(row["figures"]["failover"], max(waits[15:]), delta=0.2, msg=name)
+            self.assertAlmostEqual(notes.one(notes.of_run(run), "operation_name", name="charge")["count"], len(waits),
+                                   delta=1, msg=name)
+            self.assertGreater(len(waits), 150, name)  # ten a second, also during the outage
+            self.assertEqual((row["estimated"], row["warnings"]), (False, []), name)
             self.assertIn(f"Unpaid: {row['figures']['missing']}.", (run / "check.log").read_text())
 
     @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
@@ -310,7 +345,7 @@ class Examples(Case):
             rows, early = threads.map(lambda words: self.payments(1, *words), [
                 ("all", "--no-timeouts", "--fatal-lookup"), ("crash", "--early-failback")])
         self.assertEqual({name: row["exit_code"] for name, row in rows.items() if row["exit_code"]},
-                         {"hang": 4, "dns": 1})
+                         {"hang": 4, "slow": 4, "dns": 1})
         self.assertRegex(rows["hang"]["reason"], rf"--failover 5s .* request .*{USA} .*\d s")
         self.assertIn("unknown host", rows["dns"]["output"][-1])
         self.assertIn(f"twice: 0. Unpaid: {early['crash']['figures']['lost_updates']}.", early["crash"]["output"][-1])
@@ -348,6 +383,7 @@ class Examples(Case):
                 lambda name: self.drill(*drills[name][:2], *times, *drills[name][2:], out=name), drills)
         self.assertEqual([rows["isolated"]["figures"]["failed_over"] for rows in (moves, stays, service)],
                          [True, None, None])
+        self.assertEqual([rows["crash"]["estimated"] for rows in (moves, service)], [True, False])
         self.assertEqual((homes["dns"]["figures"]["strays"], service["isolated"]["figures"]["user_outage"]), (0, 0))
         self.assertRegex(self.tidemark(0, "compare", "homes", "moves").stdout,
                          r"payments: eventual \(homes\); strong \(moves\)")

@@ -7,7 +7,7 @@
 # faster.
 set(hot_files
     "^(conflict|replicator|witness|net|region)/"
-    "^chaos/verdict/(history|check|journal)/"
+    "^chaos/verdict/(history|check|journal|operations)/"
     "^chaos/cluster/(door|proxy)/"
     "^chaos/sim/core/"
     "\\.pb-c\\.c$")

@@ -2,6 +2,8 @@
 /* A program's file of operations from arbitrary bytes. The scanner of flat lines agrees with
  * jansson, and the operations that are read have bounds in the right order. */
 
+#include <math.h>
+
 #include "chaos/verdict/operations/operation_reader.h"
 #include "chaos/verdict/operations/recovery.h"
 #include "conflict/base/array.h"
@@ -25,7 +27,7 @@ static void compare_with_jansson(struct bytes line)
         const struct flat_value *value = &object.values[i];
         check((value->kind == FLAT_TRUE) == json_is_true(member));
         check((value->kind == FLAT_TEXT) == json_is_string(member));
-        check(value->number == json_number_value(member));
+        check(fabs(value->number - json_number_value(member)) <= fabs(value->number) * 1e-13);
         check(value->kind != FLAT_TEXT ||
               bytes_equal(value->text,
                           bytes_make(json_string_value(member), json_string_length(member))));

@@ -3,13 +3,12 @@
 #include "chaos/verdict/operations/flat_json.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-enum { NUMBER_BYTES_MAX = 48 };
+enum { DIGITS_MAX = 40 }; /* enough for an id of 128 bits */
 
 struct cursor {
     const uint8_t *at, *end;
@@ -36,42 +35,44 @@ static bool take_mark(struct cursor *cursor, char wanted)
     return take(cursor, wanted);
 }
 
-static size_t take_digits(struct cursor *cursor)
+/* Takes digits, and returns their value. *ret_scale is ten to the power of their number. */
+static double take_digits(struct cursor *cursor, double *ret_scale)
 {
-    const uint8_t *first = cursor->at;
-    while (cursor->at < cursor->end && *cursor->at >= '0' && *cursor->at <= '9')
-        cursor->at++;
-    return (size_t)(cursor->at - first);
+    const uint8_t *at = cursor->at;
+    double value = 0, scale = 1;
+    for (; at < cursor->end && *at >= '0' && *at <= '9' && at - cursor->at < DIGITS_MAX; at++) {
+        value = 10 * value + (*at - '0');
+        scale *= 10;
+    }
+    cursor->at = at;
+    *ret_scale = scale;
+    return value;
 }
 
 /* Takes the rest of a string, after its opening quote. */
 static bool take_text(struct cursor *cursor, struct bytes *ret)
 {
-    const uint8_t *first = cursor->at;
-    while (cursor->at < cursor->end && *cursor->at >= ' ' && *cursor->at <= '~' &&
-           *cursor->at != '"' && *cursor->at != '\\')
-        cursor->at++;
-    *ret = bytes_make(first, (size_t)(cursor->at - first));
+    const uint8_t *at = cursor->at;
+    while (at < cursor->end && *at >= ' ' && *at <= '~' && *at != '"' && *at != '\\')
+        at++;
+    *ret = bytes_make(cursor->at, (size_t)(at - cursor->at));
+    cursor->at = at;
     return take(cursor, '"');
 }
 
-/* Takes a number without an exponent. */
+/* Takes a number without an exponent. Its last bits may differ from that of the slower strtod. */
 static bool take_number(struct cursor *cursor, struct flat_value *ret)
 {
     const uint8_t *first = cursor->at;
-    char copy[NUMBER_BYTES_MAX];
-    (void)take(cursor, '-');
-    if (!take(cursor, '0') && take_digits(cursor) == 0)
-        return false;
-    bool has_fraction = take(cursor, '.');
-    if ((has_fraction && take_digits(cursor) == 0) || cursor->at - first >= NUMBER_BYTES_MAX)
-        return false;
-    size_t len = (size_t)(cursor->at - first);
-    memcpy(copy, first, len);
-    copy[len] = 0;
-    *ret = (struct flat_value){FLAT_NUMBER, bytes_make(first, has_fraction ? 0 : len),
-                               strtod(copy, NULL)};
-    return true;
+    const double sign = take(cursor, '-') ? -1 : 1;
+    double scale = 10, number = take(cursor, '0') ? 0 : take_digits(cursor, &scale);
+    if (scale > 1 && take(cursor, '.')) {
+        const double fraction = take_digits(cursor, &scale);
+        number += fraction / scale;
+    }
+    *ret = (struct flat_value){FLAT_NUMBER, bytes_make(first, (size_t)(cursor->at - first)),
+                               sign * number};
+    return scale > 1;
 }
 
 static bool take_value(struct cursor *cursor, struct flat_value *ret)
@@ -84,7 +85,7 @@ static bool take_value(struct cursor *cursor, struct flat_value *ret)
     if (take_mark(cursor, '"'))
         return take_text(cursor, &ret->text);
     const struct bytes rest = bytes_make(cursor->at, (size_t)(cursor->end - cursor->at));
-    for (size_t i = 0; i < array_len(constants); i++) {
+    for (size_t i = 0; i < array_len(constants) && rest.len > 0 && *rest.at >= 'a'; i++) {
         if (!bytes_starts_with(rest, bytes_text(constants[i].word)))
             continue;
         ret->kind = constants[i].kind;
@@ -105,9 +106,11 @@ static bool scan(struct flat_object *object, const char *const *keys, struct byt
         if (!take_mark(&cursor, '"') || !take_text(&cursor, &key) || !take_mark(&cursor, ':') ||
             !take_value(&cursor, &value))
             return false;
-        for (size_t i = 0; keys[i] != NULL; i++)
-            if (keys[i][0] == *key.at && bytes_equal(key, bytes_text(keys[i])))
-                object->values[i] = value;
+        size_t i = 0;
+        while (keys[i] != NULL && (keys[i][0] != *key.at || !bytes_is(key, keys[i])))
+            i++;
+        if (keys[i] != NULL)
+            object->values[i] = value;
     } while (take_mark(&cursor, ','));
     return take(&cursor, '}') && cursor.at == cursor.end;
 }
@@ -119,7 +122,8 @@ static struct flat_value value_of(const json_t *json, char *digits, size_t digit
     if (json_is_string(json))
         return (struct flat_value){
             FLAT_TEXT, .text = bytes_make(json_string_value(json), json_string_length(json))};
-    digits[0] = 0;
+    if (json_is_real(json))
+        snprintf(digits, digits_size, "%#.17g", json_real_value(json));
     if (json_is_integer(json))
         snprintf(digits, digits_size, "%" JSON_INTEGER_FORMAT, json_integer_value(json));
     if (json_is_number(json))

@@ -16,14 +16,14 @@ enum { FLAT_MEMBERS_MAX = 8 };
 
 struct flat_value {
     enum flat_kind kind;
-    struct bytes text; /* of a text, or the digits of an integer; else empty */
+    struct bytes text; /* of a text, or the digits of a number; else empty */
     double number;
 };
 
 struct flat_object { /* all zero at first */
     struct flat_value values[FLAT_MEMBERS_MAX];
     json_t *tree;
-    char digits[FLAT_MEMBERS_MAX][24];
+    char digits[FLAT_MEMBERS_MAX][32];
 };
 
 /* Gives each of the keys, which end with NULL, its value. The values borrow the line and the

@@ -5,6 +5,7 @@
 #include <math.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
@@ -49,10 +50,14 @@ static void grow_ids(struct operation_reader *reader)
     reader->id_cap = cap;
 }
 
+/* Hashes a fraction by its exact value, because its digits depend on who has parsed the line. */
 static uint64_t hash_of(const struct flat_value *id)
 {
-    uint64_t hash = id->text.len > 0 ? XXH64(id->text.at, id->text.len, 0)
-                                     : XXH64(&id->number, sizeof(id->number), 1);
+    uint64_t hash = XXH64(id->text.at, id->text.len, 0);
+    if (id->kind == FLAT_NUMBER && memchr(id->text.at, '.', id->text.len) != NULL) {
+        double value = strtod(text_phrase("%.*s", (int)id->text.len, id->text.at).text, NULL);
+        hash = XXH64(&value, sizeof(value), 1);
+    }
     return hash != 0 ? hash : 1;
 }
 
@@ -145,7 +150,7 @@ static const char *join(struct operation_reader *reader, uint64_t start_ns, uint
         *id = (struct operation_id){hash, start_ns, name_of(reader), .open = true};
         reader->id_count++;
     } else if (!id->open || end_ns == NO_TIME ||
-               (start_ns != NO_TIME && start_ns != id->start_ns)) {
+               (start_ns != NO_TIME && llabs((int64_t)(start_ns - id->start_ns)) > ROUNDING_NS)) {
         return "its `id` is used twice";
     }
     id->open = end_ns == NO_TIME;

@@ -91,6 +91,8 @@ static uint32_t count_begun(const struct recovery_history *history, const struct
 static int by_disturbance_and_start(const void *a, const void *b, void *history)
 {
     const struct operation *x = a, *y = b;
+    if (x->start_ns < y->start_ns && x->end_ns <= y->end_ns) /* most are in order already */
+        return -1;
     int order = numbers_order(count_begun(history, x), count_begun(history, y));
     return order != 0 ? order
            : x->start_ns != y->start_ns

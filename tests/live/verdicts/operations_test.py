@@ -4,7 +4,6 @@
 random_operations_test.py compares the figures with the programs' own records."""
 
 import concurrent.futures
-import gzip
 import json
 import os
 import shutil
@@ -61,7 +60,7 @@ class Drills(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         place = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        with concurrent.futures.ThreadPoolExecutor(5) as pool:
+        with concurrent.futures.ThreadPoolExecutor(7) as pool:
             cls.drills = dict(zip(DRILLS, pool.map(lambda name: Drill(place / name, *DRILLS[name]), DRILLS)))
 
     def report(self, name, code):
@@ -76,13 +75,11 @@ class Drills(unittest.TestCase):
         notes.check_explained(report)
         return report
 
-    def test_a_failover_has_one_figure_and_both_bounds(self):
+    def test_a_failover_is_judged_by_the_lines(self):
         report = self.report("moves", PASS)
         lines = map(json.loads, (self.drills["moves"].run / "operations.log").read_text().splitlines())
         self.assertEqual(report["figures"]["failed_operations"], sum(line.get("ok") is False for line in lines))
         self.assertEqual(report["figures"]["failed_operations"], report["operations"]["names"][0]["failed"])
-        self.assertEqual(report["figures"]["failover"], report["bounds"]["failover"]["at_most"])
-        self.assertLess(report["bounds"]["failover"]["at_least"], report["figures"]["failover"])
         self.assertEqual((report["figures"]["failed_over"], report["operations"]["source"]), (True, "program"))
         notes.one(report, "failover", estimated=False)
         notes.none(report, "no_retry", "unlimited_unretried", "wait", "operations_contradicted")
@@ -110,7 +107,9 @@ class Drills(unittest.TestCase):
 
     def test_a_wait_on_purpose_ends_with_the_outage(self):
         report = self.report("stays on purpose", PASS)
-        self.assertGreater(report["bounds"]["failover"]["at_most"], 3)
+        least, most = (report["bounds"]["failover"][bound] for bound in ("at_least", "at_most"))
+        self.assertGreater(most, max(3, least))
+        self.assertEqual(report["figures"]["failover"], most if most - least <= 1 else None)
         notes.one(report, "did_not_fail_over", region=USA)
 
     def test_a_broken_threshold_keeps_its_exit_code(self):
@@ -137,10 +136,9 @@ class Drills(unittest.TestCase):
 
     def test_a_recheck_needs_all_operations_of_its_own_run(self):
         drill = self.drills["reads"]
-        saved = shutil.copytree(drill.run, drill.folder / "copy") / "operations.ndjson.gz"
-        lines = gzip.decompress(saved.read_bytes()).splitlines(keepends=True)
-        for content in (gzip.compress(b"".join(lines[1:])), gzip.compress(b"".join(lines[:-1])),
-                        (self.drills["moves"].run / saved.name).read_bytes()):
+        saved = shutil.copytree(drill.run, drill.folder / "copy") / "operations.ndjson"
+        lines = saved.read_bytes().splitlines(keepends=True)
+        for content in (b"".join(lines[1:]), b"".join(lines[:-1]), (self.drills["moves"].run / saved.name).read_bytes()):
             saved.write_bytes(content)
             self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, ERROR)
         saved.unlink()

@@ -26,7 +26,7 @@ static const char events_name[] = REPORT_EVENTS_NAME;
 static const char history_name[] = "history.ndjson.gz";
 static const char final_name[] = "remains.ndjson.gz";
 static const char journal_name[] = "journal.ndjson.gz";
-static const char operations_name[] = "operations.ndjson.gz";
+static const char operations_name[] = "operations.ndjson";
 
 /* A byte of the binary journal takes fewer bytes than this as text. */
 enum { JOURNAL_TEXT_GROWTH_MAX = 16 };

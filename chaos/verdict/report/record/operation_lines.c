@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes and reads the lines of operations.ndjson.gz. A run may have millions, so they bypass the
- * tables of lines.h, which build a tree for each line. */
+/* Writes and reads the lines of operations.ndjson. A run may have millions, so they bypass the
+ * tables of lines.h, which build a tree for each line. Compressing them would take a quarter of the
+ * judge's time. */
 
 #include <inttypes.h>
 #include <math.h>
@@ -30,6 +31,15 @@ static void list_members(const char *key, const struct operation_texts *texts, s
     }
 }
 
+static void put_moment(const char *before, uint64_t at_ns, uint64_t began_ns, struct buf *to)
+{
+    char digits[DECIMAL_LEN_MAX];
+    buf_append_text(to, before);
+    buf_append_text(to, at_ns < began_ns ? "-" : "");
+    buf_append(to, digits,
+               decimal_encode(digits, at_ns < began_ns ? began_ns - at_ns : at_ns - began_ns));
+}
+
 void operation_lines_write(const struct evidence *evidence, struct saved_sink *sink)
 {
     const struct operation_log *log = &evidence->operations;
@@ -37,11 +47,13 @@ void operation_lines_write(const struct evidence *evidence, struct saved_sink *s
     list_members(keys[NAME], &log->names, &names);
     list_members(keys[ERROR], &log->errors, &errors);
     operations_each(row, log) {
-        buf_printf(&sink->to,
-                   "{\"start_ns\":%" PRId64 ",\"end_ns\":%" PRId64 "%s,\"outcome\":\"%s\"%s",
-                   (int64_t)(row->start_ns - evidence->began_ns),
-                   (int64_t)(row->end_ns - evidence->began_ns), names.at[row->name],
-                   outcomes[row->outcome], errors.at[row->error]);
+        put_moment("{\"start_ns\":", row->start_ns, evidence->began_ns, &sink->to);
+        put_moment(",\"end_ns\":", row->end_ns, evidence->began_ns, &sink->to);
+        buf_append_text(&sink->to, names.at[row->name]);
+        buf_append_text(&sink->to, ",\"outcome\":\"");
+        buf_append_text(&sink->to, outcomes[row->outcome]);
+        buf_append_u8(&sink->to, '"');
+        buf_append_text(&sink->to, errors.at[row->error]);
         if (log->source == OPERATIONS_OF_SWITCH)
             buf_printf(&sink->to, ",\"region\":\"%s\"",
                        sink->lines.cluster->region[row->region].name);

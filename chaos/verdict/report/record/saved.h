@@ -80,7 +80,7 @@ bool saved_final_state_end(const struct saved_reader *reader, struct buf *why);
  * could have written. */
 bool saved_event_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 bool saved_history_read(struct saved_reader *reader, struct bytes line, struct buf *why);
-/* One line of operations.ndjson.gz, and the end of that file. */
+/* One line of operations.ndjson, and the end of that file. */
 bool saved_operation_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 bool saved_operations_end(const struct saved_reader *reader, struct buf *why);
 /* One line of journal.ndjson.gz. Of the reader it needs only `journal` and `requests`. */
@@ -105,7 +105,7 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
 bool event_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
 void final_lines_write(const struct evidence *evidence, struct saved_sink *sink);
 bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
-/* operation_lines.c has those of operations.ndjson.gz. False, with `why` empty: the line is no
+/* operation_lines.c has those of operations.ndjson. False, with `why` empty: the line is no
  * operation, so it may be the end record. */
 void operation_lines_write(const struct evidence *evidence, struct saved_sink *sink);
 bool operation_line_read(struct saved_reader *reader, struct bytes line, struct buf *why);

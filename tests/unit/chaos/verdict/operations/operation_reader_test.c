@@ -55,6 +55,9 @@ static void good_lines_are_joined(void **state)
          "(unnamed) u 1 50;(unnamed) u 1 50;"},
         {"{'start':1049,'end':1051,'ok':false}\n{'start':1051,'end':1052,'ok':false}\n",
          "(unnamed) u 49 50;"},
+        {"{'id':0.1,'start':1001.1}\n{'id':1e-1,'start':1001.1,'end':1002,'ok':true}\n"
+         "{'id':340282366920938463463374607431768211455,'start':1003,'end':1004,'ok':true}\n",
+         "(unnamed) o 1.1 2;(unnamed) o 3 4;"},
         {"{'start':1001.0005,'end':1001,'ok':true}\n", "(unnamed) o 1.0005 1.0005;"},
     };
     for (size_t i = 0; i < 2 * array_len(cases); i++) {

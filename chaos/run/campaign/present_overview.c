@@ -172,6 +172,8 @@ void present_overview(const struct campaign *campaign, struct overview *ret)
         struct buf text cleanup(buf_deinit) = {0};
         put_span(&(struct spread_figure){campaign->figures[headline[i]], 0, INFINITY},
                  share_figures[headline[i]].metric, &text);
+        if (i == 0 && json_get_flag(campaign->spread.first, "estimated"))
+            buf_append_text(&text, " (estimated from writes)");
         overview_add(&ret->headline, "plain", i == 0 ? OVERVIEW_FAILOVER : "Lost in a run",
                      buf_text(&text));
     }

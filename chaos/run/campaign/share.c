@@ -196,10 +196,11 @@ void share_figures_measure(const struct outcome *outcome, uint64_t ret[SHARE_FIG
     for (enum share_figure figure = 0; figure < SHARE_FIGURE_COUNT; figure++) {
         struct range range = measure(outcome, share_figures[figure].metric);
         ret_reasons[figure] = reason_of(outcome, figure, range);
-        if (outcome->exit == OUTCOME_HARNESS || range.least != range.most)
+        if (outcome->exit == OUTCOME_HARNESS ||
+            (!range_is_exact(range) && range.why != RANGE_CLOSE))
             ret[figure] = SHARE_UNKNOWN;
         else
-            ret[figure] = isinf(range.least) ? SHARE_NEVER : (uint64_t)range.least;
+            ret[figure] = isinf(range.most) ? SHARE_NEVER : (uint64_t)range.most;
     }
 }
 

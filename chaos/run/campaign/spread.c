@@ -41,11 +41,12 @@ json_t *spread_overview_new(const struct outcome *outcome)
         const json_t *note = outcome->expects[i].note;
         json_object_set(targets, note_label(note), json_object_get(note, "result"));
     }
-    return json_pack("{sI,sO*,so,so,sb,so,so}", "began_ms",
+    return json_pack("{sI,sO*,so,so,sb,so,so,so*}", "began_ms",
                      (json_int_t)outcome->evidence->began_wall_ms, "events", overview.events,
                      "targets", targets, "tables", tables, "cut",
                      json_array_size(outcome->table_rows) > OVERVIEW_ROWS_MAX, "assumed",
-                     text_json_new(overview.assumed), "total", total_new(outcome));
+                     text_json_new(overview.assumed), "total", total_new(outcome), "estimated",
+                     outcome_is_estimate(outcome) ? json_true() : NULL);
 }
 
 /* Counts a run for the entry of this name, and returns the entry. NULL: the list is full. */

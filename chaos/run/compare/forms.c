@@ -192,6 +192,8 @@ static void add_case(struct junit *junit, const json_t *rows, const json_t *row)
         buf_printf(&details, "| %s\n", json_string_value(line));
     comparison_each_column(column, rows)
         buf_printf(&details, "%s: %s\n", column->heading, comparison_cell(row, column));
+    if (json_get_flag(row, "estimated"))
+        buf_append_text(&details, "The failover time is estimated from writes.\n");
     json_each(warning, json_object_get(row, "warnings"))
         buf_printf(&details, "Warning: %s\n", json_string_value(warning));
     if (json_get_text(row, "folder") != NULL)

@@ -200,6 +200,7 @@ static void add_broken(struct reason *reason, const struct outcome *outcome,
     enum scenario_metric metric = found->expect->metric;
     const struct history_op *hung =
         metric == METRIC_FAILOVER && found->expect->table == NULL ? find_hung(outcome) : NULL;
+    const json_t *waited = find_note(outcome, "operation_waited");
     add_part(reason, "the threshold ", threshold_advice(outcome, metric, hung, outage));
     buf_printf(&reason->text, "%s is broken", note_label(found->note));
     if (scenario_metric_info(metric)->unit != METRIC_UNIT_BOOL)
@@ -208,6 +209,8 @@ static void add_broken(struct reason *reason, const struct outcome *outcome,
         buf_printf(&reason->text, ": one %s to %s took %s", hung->connect ? "connect" : "request",
                    facts_region(outcome, hung->region),
                    facts_text(metric, (double)(hung->return_ns - hung->invoke_ns)).text);
+    else if (metric == METRIC_FAILOVER && found->expect->table == NULL && waited != NULL)
+        buf_printf(&reason->text, ": one %s waited that long", json_get_text(waited, "name"));
 }
 
 /* Adds the first doubt about a threshold that has no result. */
@@ -425,7 +428,9 @@ static json_t *row_of(struct outcome *outcome, const char *folder, const struct 
                       lost_cell(outcome, outage).text, "overwritten",
                       range_text(METRIC_LOST_UPDATES, measure(outcome, METRIC_LOST_UPDATES)).text,
                       "check", check_cell(outcome)));
-    json_object_set_new(row, "estimated", json_boolean(outcome_is_estimate(outcome)));
+    json_object_set_new(row, "estimated",
+                        json_boolean(outcome_is_estimate(outcome) &&
+                                     (outage == NULL || evidence->fault_count > 0)));
     if (outage != NULL) {
         add_verdict(outcome, outage, folder, row);
         return row;

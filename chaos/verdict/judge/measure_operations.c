@@ -250,7 +250,8 @@ void measure_operations_outages(struct outcome *outcome)
             keep_worst(outcome, judge_outage(outcome, each, first_request_ns));
     }
     for (uint32_t i = 1; i < outcome->table_count && is_of_switch(outcome); i++)
-        if (outcome->worst_outage.conduct != FAILOVER_USERS_STAYED)
+        if (outcome->worst_outage.conduct != FAILOVER_USERS_STAYED &&
+            outcome->tables[i].worst_outage.conduct != FAILOVER_GAVE_UP) /* it did move */
             keep_worst(outcome, outcome->tables[i].worst_outage);
 }
 

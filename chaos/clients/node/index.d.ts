@@ -351,7 +351,7 @@ export interface Report {
   readonly atRiskCount: number;
   /** The greatest age of such a write. */
   readonly atRiskSeconds: number;
-  /** The failover time: that of a service's users, or else the longest wait for a write. Of a range, its upper bound. */
+  /** The failover time: a service's, or else the longest wait for a write. Of a range, its upper bound. */
   readonly failoverSeconds: number;
   /** The writes outside their item's home Region while it served. */
   readonly strays: number;

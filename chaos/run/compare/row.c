@@ -194,13 +194,29 @@ static const struct history_op *find_hung(const struct outcome *outcome)
     return NULL;
 }
 
+/* Names the operation that gives the failover time, if one does. */
+static void add_operation(struct reason *reason, const struct outcome *outcome)
+{
+    const char *waited = json_get_text(find_note(outcome, "operation_waited"), "name");
+    const struct recovery_name *names = outcome->operations.figures.names;
+    uint32_t unrecovered = 0;
+    if (waited != NULL) {
+        buf_printf(&reason->text, ": one %s waited that long", waited);
+        return;
+    }
+    while (unrecovered < NAMES_MAX && names[unrecovered].recovery_ns != RECOVERY_NEVER)
+        unrecovered++;
+    if (unrecovered < NAMES_MAX)
+        buf_printf(&reason->text, ": %s did not recover",
+                   outcome->operations.naming.names[unrecovered]);
+}
+
 static void add_broken(struct reason *reason, const struct outcome *outcome,
                        const struct outcome_expect *found, const struct row_outage *outage)
 {
     enum scenario_metric metric = found->expect->metric;
     const struct history_op *hung =
         metric == METRIC_FAILOVER && found->expect->table == NULL ? find_hung(outcome) : NULL;
-    const json_t *waited = find_note(outcome, "operation_waited");
     add_part(reason, "the threshold ", threshold_advice(outcome, metric, hung, outage));
     buf_printf(&reason->text, "%s is broken", note_label(found->note));
     if (scenario_metric_info(metric)->unit != METRIC_UNIT_BOOL)
@@ -209,8 +225,8 @@ static void add_broken(struct reason *reason, const struct outcome *outcome,
         buf_printf(&reason->text, ": one %s to %s took %s", hung->connect ? "connect" : "request",
                    facts_region(outcome, hung->region),
                    facts_text(metric, (double)(hung->return_ns - hung->invoke_ns)).text);
-    else if (metric == METRIC_FAILOVER && found->expect->table == NULL && waited != NULL)
-        buf_printf(&reason->text, ": one %s waited that long", json_get_text(waited, "name"));
+    else if (metric == METRIC_FAILOVER && found->expect->table == NULL)
+        add_operation(reason, outcome);
 }
 
 /* Adds the first doubt about a threshold that has no result. */

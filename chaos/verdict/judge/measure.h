@@ -109,6 +109,8 @@ bool measure_has_forced_split(const struct outcome *outcome);
 bool measure_can_time(const struct outcome *outcome);
 
 /* measure_failed_over.c */
+/* Replaces *worst if this outage is worse. */
+void measure_keep_worst(struct failover_outage *worst, struct failover_outage outage);
 /* Keeps the worst outage of the run and of each table. The context is the outcome. */
 void measure_note_outage(void *context, struct failover_outage outage);
 /* Notes each pause of a Region's replication as an outage of its strong tables. */

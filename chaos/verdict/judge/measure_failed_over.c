@@ -59,7 +59,7 @@ bool measure_waits_on_purpose(const struct outcome *outcome, const char *table)
     return false;
 }
 
-static void keep_worst(struct failover_outage *worst, struct failover_outage outage)
+void measure_keep_worst(struct failover_outage *worst, struct failover_outage outage)
 {
     if (outage.conduct > worst->conduct)
         *worst = outage;
@@ -71,16 +71,16 @@ void measure_note_outage(void *context, struct failover_outage outage)
     if (outage.table == 0) {
         if (have_users_stayed(&outcome->user_log, &outage))
             outage.conduct = FAILOVER_USERS_STAYED;
-        keep_worst(&outcome->worst_outage, outage);
+        measure_keep_worst(&outcome->worst_outage, outage);
         return;
     }
     const char *table = outcome->versions->names[outage.table].text;
     if (outage.conduct == FAILOVER_MOVED && outage.left_behind &&
         has_home_stayed(&outcome->evidence->homes.counts, table, &outage))
         outage.conduct = FAILOVER_HOME_STAYED;
-    keep_worst(&outcome->tables[outage.table].worst_outage, outage);
+    measure_keep_worst(&outcome->tables[outage.table].worst_outage, outage);
     if (!measure_waits_on_purpose(outcome, table))
-        keep_worst(&outcome->worst_outage, outage);
+        measure_keep_worst(&outcome->worst_outage, outage);
 }
 
 struct pauses {

@@ -11,6 +11,7 @@ struct attempt {
     uint64_t subject; /* the same in a request and its retries */
     uint32_t content; /* likewise: a hash of what a write stores; 0: it does not matter */
     uint64_t good_ns; /* the end of the good request that its retries led to; 0: there is none */
+    bool perhaps_retried; /* so it begins no span, but continues one */
 };
 
 /* ---- Retries ---- */
@@ -48,10 +49,10 @@ static int by_subject(const void *a, const void *b)
                                       : by_start(a, b);
 }
 
-/* Lists the failed lookups that no success followed in time. A lookup names no item, so any write
- * may be its retry, or any read if the service never writes. Returns their number. */
-static uint32_t list_lookups(const struct outcome *outcome, uint64_t patience_ns,
-                             struct attempt *to)
+/* Lists the failed lookups and connects, and returns their number. They name no item, so any write
+ * that follows in time may be their retry, or any read if the service never writes. */
+static uint32_t list_connects(const struct outcome *outcome, uint64_t patience_ns,
+                              struct attempt *to)
 {
     const struct history *history = &outcome->history;
     uint64_t *ends cleanup(array_free) = xcalloc((size_t)history->count + 1, sizeof(*ends));
@@ -62,9 +63,10 @@ static uint32_t list_lookups(const struct outcome *outcome, uint64_t patience_ns
             ends[end_count++] = op->return_ns;
     numbers_sort(ends, end_count);
     for (const struct history_op *op = history->ops; op < history->ops + history->count; op++)
-        if (op->lookup && numbers_below(ends, end_count, op->return_ns) ==
-                              numbers_below(ends, end_count, op->return_ns + patience_ns))
-            to[count++] = (struct attempt){.op = op};
+        if (op->lookup || op->connect)
+            to[count++] = (struct attempt){
+                op, .perhaps_retried = numbers_below(ends, end_count, op->return_ns) <
+                                       numbers_below(ends, end_count, op->return_ns + patience_ns)};
     return count;
 }
 
@@ -79,7 +81,7 @@ static uint32_t list_failures(const struct outcome *outcome, struct attempt *all
         const struct history_op *op = &history->ops[i];
         if (failover_counts(op) && !op->probe)
             all[count++] = (struct attempt){op, subject_of(history, op), content_of(outcome, op),
-                                            history_is_good(op) ? op->return_ns : 0};
+                                            .good_ns = history_is_good(op) ? op->return_ns : 0};
     }
     qsort(all, count, sizeof(*all), by_subject);
     for (uint32_t i = count; i-- > 1;)
@@ -92,7 +94,7 @@ static uint32_t list_failures(const struct outcome *outcome, struct attempt *all
             (all[i].good_ns == 0 || all[i].good_ns > all[i].op->invoke_ns + patience_ns))
             all[failures++] = all[i];
     if (outcome_has_operations(outcome) && history->count > 0)
-        failures += list_lookups(outcome, patience_ns, all + failures);
+        failures += list_connects(outcome, patience_ns, all + failures);
     qsort(all, failures, sizeof(*all), by_start);
     return failures;
 }
@@ -139,7 +141,7 @@ static bool has_recovered(const struct history *history, const struct history_op
     for (uint32_t i = history->count; i-- > 0;) {
         const struct history_op *op = &history->ops[i];
         if (op->invoke_ns > bad->invoke_ns && failover_counts(op) && history_is_good(op) &&
-            (op->table == bad->table || bad->lookup) &&
+            (op->table == bad->table || bad->probe) &&
             (failover_is_write(op) || !failover_is_write(bad)))
             return true;
     }
@@ -151,10 +153,11 @@ static uint64_t length_of(const struct user_hidden *hidden)
     return hidden->open ? UINT64_MAX : hidden->span.to_ns - hidden->span.from_ns;
 }
 
-/* Counts a span from the start of its outage, as failed operations are. If the users stayed, a calm
- * at the outage's end may be luck, unless it is twice as long as any before. */
-static void widen_to_outage(const struct operation_figures *operations, struct user_hidden *found)
+/* Counts a span from the start of its outage, as failed operations are. A calm before the users
+ * left, or before the outage ended, may be luck, unless it is twice as long as any before. */
+static void widen_to_outage(const struct outcome *outcome, struct user_hidden *found)
 {
+    const struct operation_figures *operations = &outcome->operations;
     for (uint32_t i = 0; i < operations->disturbance_count; i++) {
         const struct disturbance *outage = &operations->disturbances[i];
         if (outage->kind != DISTURBANCE_STOP || outage->from_ns > found->span.to_ns ||
@@ -162,11 +165,12 @@ static void widen_to_outage(const struct operation_figures *operations, struct u
             continue;
         numbers_raise(&found->calm_ns, numbers_since(outage->from_ns, found->span.from_ns));
         numbers_lower(&found->span.from_ns, outage->from_ns);
-        if (found->drained_ns < outage->to_ns || outage->to_ns == RECOVERY_NEVER ||
-            outage->to_ns > found->span.to_ns + 2 * found->calm_ns)
+        bool moved = found->drained_ns < outage->to_ns;
+        uint64_t end_ns = moved ? found->drained_ns : outage->to_ns;
+        if (end_ns > found->span.to_ns + 2 * found->calm_ns)
             continue;
-        numbers_raise(&found->span.to_ns, outage->to_ns);
-        found->open |= operations->required;
+        numbers_raise(&found->span.to_ns, end_ns);
+        found->open |= operations->required && !moved;
     }
 }
 
@@ -175,7 +179,7 @@ static void keep_longest(struct outcome *outcome, const struct user_hidden *foun
     struct user_hidden widened = *found;
     if (found->count == 0)
         return;
-    widen_to_outage(&outcome->operations, &widened);
+    widen_to_outage(outcome, &widened);
     if (length_of(&widened) >= length_of(&outcome->users.hidden) &&
         !was_shown(&outcome->user_log, found))
         outcome->users.hidden = widened;
@@ -197,6 +201,8 @@ static void find_spans(struct outcome *outcome, uint8_t region, const struct att
         if (found.count == 0 || found.span.from_ns < turn.from_ns ||
             (failover_is_pause(found.span.to_ns, op->invoke_ns) &&
              !measure_is_faulty(outcome, region, found.span.to_ns, op->invoke_ns))) {
+            if (failures[i].perhaps_retried)
+                continue;
             keep_longest(outcome, &found);
             found = (struct user_hidden){.span.from_ns = op->invoke_ns, .region = region};
         }
@@ -212,6 +218,23 @@ static void find_spans(struct outcome *outcome, uint8_t region, const struct att
     keep_longest(outcome, &found);
 }
 
+/* Counts the failures in a Region whose own instance was down, so that another one must have met
+ * them. That may have been a probe, so they only give a warning. */
+static void count_foreign(struct outcome *outcome, const struct attempt *failures, uint32_t count)
+{
+    const struct user_log *log = &outcome->user_log;
+    unsigned down = 0;
+    for (uint32_t i = 0, row = 0; i < count; i++) {
+        const struct history_op *op = failures[i].op;
+        for (; row < log->count && log->rows[row].to_ns < op->invoke_ns; row++)
+            user_row_track(&log->rows[row], USER_DOWN, &down);
+        if (op->probe || op->region >= SCENARIO_REGIONS_MAX || !(down >> op->region & 1))
+            continue;
+        outcome->users.foreign_failures++;
+        outcome->users.foreign_regions |= UINT64_C(1) << op->region;
+    }
+}
+
 void measure_hidden_errors(struct outcome *outcome)
 {
     struct attempt *failures cleanup(array_free) =
@@ -219,4 +242,5 @@ void measure_hidden_errors(struct outcome *outcome)
     uint32_t count = list_failures(outcome, failures);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
         find_spans(outcome, i, failures, count);
+    count_foreign(outcome, failures, count);
 }

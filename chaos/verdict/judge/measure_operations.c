@@ -113,14 +113,17 @@ static struct operation *copy_rows(const struct outcome *outcome)
     return rows;
 }
 
-/* Counts the bad writes during operations, where no write was good until all of these had ended. */
+/* Counts the bad writes that only successful operations cover, and that no good write followed
+ * until all of these had ended. */
 static uint32_t count_contradicted(const struct outcome *outcome)
 {
     const struct history *history = &outcome->history;
     const size_t size = (size_t)history->count + 1;
     uint64_t *bad cleanup(array_free) = xcalloc(size, sizeof(*bad));
     uint64_t *good cleanup(array_free) = xcalloc(size, sizeof(*good));
-    uint64_t *covered_until cleanup(array_free) = xcalloc(size, sizeof(*covered_until));
+    /* The last end of the operations that started since the bad write before: [1] of successes. */
+    uint64_t(*ends)[2] cleanup(array_free) = xcalloc(size, sizeof(*ends));
+    uint64_t succeeds_ns = 0, fails_ns = 0;
     uint32_t bad_count = 0, good_count = 0, count = 0;
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
@@ -130,13 +133,15 @@ static uint32_t count_contradicted(const struct outcome *outcome)
     numbers_sort(bad, bad_count);
     numbers_sort(good, good_count);
     operations_each(row, &outcome->evidence->operations)
-        numbers_raise(&covered_until[numbers_below(bad, bad_count, row->start_ns)],
-                      row->outcome == OPERATION_OK ? row->end_ns : UINT64_MAX);
+        numbers_raise(
+            &ends[numbers_below(bad, bad_count, row->start_ns)][row->outcome == OPERATION_OK],
+            row->end_ns);
     for (uint32_t i = 0; i < bad_count; i++) {
-        numbers_raise(&covered_until[i + 1], covered_until[i]);
-        count += covered_until[i] > bad[i] && covered_until[i] != UINT64_MAX &&
-                 numbers_below(good, good_count, bad[i]) ==
-                     numbers_below(good, good_count, covered_until[i]);
+        numbers_raise(&fails_ns, ends[i][0]);
+        numbers_raise(&succeeds_ns, ends[i][1]);
+        count +=
+            succeeds_ns > bad[i] && fails_ns < bad[i] &&
+            numbers_below(good, good_count, bad[i]) == numbers_below(good, good_count, succeeds_ns);
     }
     return count;
 }
@@ -185,7 +190,7 @@ void measure_operations(struct outcome *outcome)
     if (measure_find_unrecovered(outcome) != NULL)
         recovery_measure(&history, true, &found->figures);
     found->began_earlier = has_begun_earlier(outcome);
-    if (!is_of_switch(outcome) && found->figures.counts[OPERATION_FAILED] == 0)
+    if (!is_of_switch(outcome))
         found->contradicted = count_contradicted(outcome);
 }
 
@@ -227,16 +232,10 @@ static struct failover_outage judge_outage(const struct outcome *outcome,
     return judged;
 }
 
-static void keep_worst(struct outcome *outcome, struct failover_outage outage)
-{
-    if (outage.conduct > outcome->worst_outage.conduct)
-        outcome->worst_outage = outage;
-}
-
 /* A service may hide its errors from the switch, so a table that did not move still counts. */
 void measure_operations_outages(struct outcome *outcome)
 {
-    const struct operation_figures *found = &outcome->operations;
+    struct operation_figures *found = &outcome->operations;
     uint64_t first_request_ns[HISTORY_REGIONS_MAX];
     if (!measure_operations_decide(outcome))
         return;
@@ -247,12 +246,16 @@ void measure_operations_outages(struct outcome *outcome)
         if (each->regions != 0 &&
             (each->kind == DISTURBANCE_STOP ||
              (each->kind == DISTURBANCE_PAUSE && has_strong_table(outcome->versions))))
-            keep_worst(outcome, judge_outage(outcome, each, first_request_ns));
+            measure_keep_worst(&outcome->worst_outage,
+                               judge_outage(outcome, each, first_request_ns));
     }
-    for (uint32_t i = 1; i < outcome->table_count && is_of_switch(outcome); i++)
-        if (outcome->worst_outage.conduct != FAILOVER_USERS_STAYED &&
-            outcome->tables[i].worst_outage.conduct != FAILOVER_GAVE_UP) /* it did move */
-            keep_worst(outcome, outcome->tables[i].worst_outage);
+    for (uint32_t i = 1; i < outcome->table_count; i++) {
+        const struct failover_outage table = outcome->tables[i].worst_outage;
+        if (table.conduct > FAILOVER_MOVED && table.conduct != FAILOVER_GAVE_UP) /* that did move */
+            measure_keep_worst(&found->stayed, table);
+    }
+    if (is_of_switch(outcome) && outcome->worst_outage.conduct != FAILOVER_USERS_STAYED)
+        measure_keep_worst(&outcome->worst_outage, found->stayed);
 }
 
 /* ---- Ranges ---- */

@@ -83,6 +83,8 @@ struct user_figures {
     uint32_t period_count;
     struct user_period longest;
     struct user_hidden hidden; /* the longest */
+    /* Requests that failed for good in these Regions while their instances were down. */
+    uint64_t foreign_failures, foreign_regions;
     struct user_green green[SCENARIO_REGIONS_MAX];
 
     struct user_span
@@ -99,10 +101,11 @@ struct operation_figures {
     struct recovery_figures figures;
     struct disturbance *disturbances;
     uint32_t disturbance_count;
-    uint64_t spread_ns;    /* as in `figures`, but as if no failover were required */
-    bool required;         /* the operations must recover within each outage */
-    bool began_earlier;    /* than the judged span, perhaps */
-    uint32_t contradicted; /* writes that failed for good within a successful operation */
+    uint64_t spread_ns;            /* as in `figures`, but as if no failover were required */
+    bool required;                 /* the operations must recover within each outage */
+    bool began_earlier;            /* than the judged span, perhaps */
+    struct failover_outage stayed; /* the worst table of the journal; all zero: each has moved */
+    uint32_t contradicted;         /* writes that failed for good within a successful operation */
 };
 
 #endif

@@ -18,7 +18,7 @@ struct cursor {
 
 static bool take(struct cursor *cursor, char wanted)
 {
-    bool found = cursor->at < cursor->end && *cursor->at == wanted;
+    bool found = cursor->at < cursor->end && *cursor->at == (uint8_t)wanted;
     cursor->at += found;
     return found;
 }
@@ -107,7 +107,7 @@ static bool scan(struct flat_object *object, const char *const *keys, struct byt
             !take_value(&cursor, &value))
             return false;
         size_t i = 0;
-        while (keys[i] != NULL && (keys[i][0] != *key.at || !bytes_is(key, keys[i])))
+        while (keys[i] != NULL && ((uint8_t)keys[i][0] != *key.at || !bytes_is(key, keys[i])))
             i++;
         if (keys[i] != NULL)
             object->values[i] = value;

@@ -94,8 +94,10 @@ static const char *check_members(const struct flat_value *values)
         return "`name` must be a text";
     if (!has_start && !has_end)
         return "it has neither `start` nor `end`";
-    if (has_end != (values[OK].kind == FLAT_TRUE || values[OK].kind == FLAT_FALSE))
-        return "`end` and `ok`, which is true or false, must stand in the same line";
+    if (has_end != (values[OK].kind != FLAT_ABSENT))
+        return "`end` and `ok` must stand in the same line";
+    if (has_end && values[OK].kind != FLAT_TRUE && values[OK].kind != FLAT_FALSE)
+        return "`ok` must be true or false, without quotes";
     return has_id || (has_start && has_end) ? NULL : "it needs an `id`, or both `start` and `end`";
 }
 

@@ -5,10 +5,10 @@
 /* The failover time of users' operations. docs/reference/operations.md defines it, and this file
  * has no rule that the definition lacks.
  *
- *     outage    [──────────────────────────────────)
+ *     outage    |------------------------------------|
  *     outcomes   ok  failed  ok  failed  ok  ok  ok  ok
- *     at least       [────────────────]
- *     at most   [───────────────────────]
+ *     at least       |----------------|
+ *     at most   |------------------------|
  */
 
 #include "chaos/verdict/operations/naming.h"

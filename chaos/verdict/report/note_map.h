@@ -191,7 +191,7 @@ NOTE(COMMAND_MET_FAULT, WARNING, "Faults", "{event}")
 NOTE(OPERATIONS_FAILED, FIGURE, "Failover", "Operations failed from {first} to {last}."
      "< They recovered {recovery} after the outage began.>")
 NOTE(OPERATION_WAITED, FIGURE, "Failover", "One {name} waited {duration}, until {last}.")
-NOTE(OPERATION_NAME, FIGURE, "Operations", "{name}: {count} in all,< {failed} failed< ({error})>,>"
+NOTE(OPERATION_NAME, FIGURE, "Operations", "{name}: {count} in all,< {failed} failed< (first: {error})>,>"
      "< {rejected} rejected,>< {unfinished} unfinished,> longest wait {longest_wait}"
      "<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
 NOTE(FAILED_BEFORE, WARNING, "Operations", "{count} operation[|s] failed before the first fault, "
@@ -201,6 +201,12 @@ NOTE(FEW_OPERATIONS, CAVEAT, "Operations", "An outage had only {count} operation
 NOTE(OPERATIONS_CONTRADICTED, CAVEAT, "Operations", "{count} write[|s] failed during operations "
      "that were reported as successful, and no write succeeded before these had ended.",
      "Check that an operation fails when its write does.")
+NOTE(WRITES_DID_NOT_MOVE, CAVEAT, "Operations", "The operations recovered while {region} was "
+     "stopped, but no other Region took its writes to table {table}.",
+     "Check that an operation waits for its write, and fails when the write does.")
+NOTE(FOREIGN_FAILURES, CAVEAT, "Users", "{count} DynamoDB request[|s] to {regions} failed without a "
+     "successful retry while the instance there was down, so another instance depends on that "
+     "Region.", "Unless these are probes, let each instance use its own Region.")
 NOTE(LOSSES_UNTESTED, CAVEAT, "Untested",
      "{-reads}The program only read, so no loss of data was tested.")
 
@@ -222,10 +228,10 @@ NOTE(USER_ERRORS, WARNING, "Users", "{-count}Of {requests} request[|s],< {failed
      "{duration}>.")
 NOTE(USERS_SERVED, FIGURE, "Users", "{requests} request[ was|s were] answered, none with a 5xx.")
 NOTE(CLIENT_ERRORS, WARNING, "Users",
-     "{count} answer[|s] had a 4xx status, which no figure counts as an error.")
+     "{count} answer[|s] had a 4xx status, which is neither an error nor a recovery.")
 NOTE(ERRORS_HIDDEN, CAVEAT, "Users", "{count} DynamoDB request[|s] failed in {region} without a "
      "successful retry, while its users got no 5xx.",
-     "Answer such failures with a 5xx, or set a threshold on `failover`.")
+     "Answer such failures with a 5xx.")
 NOTE(USERS_UNJUDGED, FIGURE, "Users", "{-count}Not judged:< {waiting} still waiting,>< {left} "
      "dropped as the load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
 NOTE(SLOWEST_ANSWER, FIGURE, "Slowest", "The slowest answer took {duration}.")
@@ -325,8 +331,8 @@ NOTE(DIVERGED, WARNING, "Checked", "The Regions differ in the end.")
 /* ---- Why a figure is a range or unknown, and what to do ---- */
 
 #define DOUBT(code, text, advice) NOTE(code, DOUBT, "Unsure", text, advice)
-#define REPORT "Report your program's operations in a drill or run (TIDEMARK_OPERATIONS), so that " \
-    "Tidemark need not estimate."
+#define REPORT "Report your program's operations in a drill or run (TIDEMARK_OPERATIONS), so " \
+    "that Tidemark need not estimate."
 DOUBT(PERHAPS_RETRY, "A write after a pause may be a retry, or a new write of its item.", REPORT)
 DOUBT(PERHAPS_IDLE, "For a while no request failed, so the program may have been idle.", REPORT)
 DOUBT(PERHAPS_OUTAGE,
@@ -355,8 +361,8 @@ DOUBT(OPERATION_HUNG, "One {name} was still waiting when the< outage ended{-in_o
       "work queues up, stop trying the failed Region first.")
 DOUBT(OPERATIONS_CEASED, "The operations ceased {duration} before the outage ended.",
       "Keep the load running until the outage is over.")
-DOUBT(OPERATIONS_SPARSE, "The operations show only that the failover took between {at_least} and "
-      "{at_most}.", "Start operations more often, also after errors.")
+DOUBT(OPERATIONS_SPARSE, "The operations show only that the failover took at most {at_most}, and at "
+      "least {at_least}.", "Start operations more often, also after errors.")
 DOUBT(REGION_UNTESTED, "{region} had got no request for items before its outage.",
       "Let the program use that Region, or lose the one that it uses.")
 #define NO_FAILOVER " The program has no failover, or the outage (--for) was too short."

@@ -39,6 +39,8 @@ void summary_overwrites(struct summary *summary);
 void summary_waits(struct summary *summary, bool struck);
 /* Adds the evidence of the failover time, and a note for each name. */
 void summary_operations(struct summary *summary);
+/* Names the first line of the program that could not be read. NULL: there is none. */
+json_t *summary_unread_operations(struct summary *summary);
 /* The member `operations` of figures.json; NULL: there are none. */
 json_t *summary_operations_json(const struct outcome *outcome);
 void summary_untested(struct summary *summary);

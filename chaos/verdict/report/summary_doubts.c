@@ -22,6 +22,22 @@ static json_t *explain_journal(struct summary *summary, const struct journal_tal
     return note_add(summary, NOTE_JOURNAL_GAP, tally->missing, cause);
 }
 
+/* Operations show their own failures, so beside them this matters only to a threshold. */
+static json_t *explain_connects(struct summary *summary, const struct gap *gap)
+{
+    const struct outcome *outcome = summary->outcome;
+    if (outcome_has_operations(outcome) && summary->about == NULL)
+        return NULL;
+    return note_add(summary, NOTE_NOT_CONNECTED, facts_regions_json(outcome, gap->regions),
+                    !summary_has_fault(outcome, VERB_API_ERROR));
+}
+
+static json_t *explain_home_counts(struct summary *summary, uint64_t regions)
+{
+    return note_add(summary, NOTE_HOME_COUNTS_MISSING,
+                    facts_regions_json(summary->outcome, regions));
+}
+
 static json_t *explain_gap(struct summary *summary, const struct gap *gap,
                            enum scenario_metric metric)
 {
@@ -42,14 +58,11 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
     case GAP_FAULTS_UNSEEN:
         return note_add(summary, NOTE_FAULTS_UNSEEN, gap->text);
     case GAP_OPERATIONS_UNREAD:
-        return note_add(summary, NOTE_OPERATIONS_UNREAD,
-                        outcome->evidence->operations.unread.first_line,
-                        outcome->evidence->operations.unread.why, gap->count - 1);
+        return summary_unread_operations(summary);
     case GAP_OWN_PORT:
         return note_add(summary, NOTE_OWN_PORT, facts_regions_json(outcome, gap->regions));
     case GAP_NOT_CONNECTED:
-        return note_add(summary, NOTE_NOT_CONNECTED, facts_regions_json(outcome, gap->regions),
-                        !summary_has_fault(outcome, VERB_API_ERROR));
+        return explain_connects(summary, gap);
     case GAP_PROXY_FAULT:
         return note_add(summary, NOTE_PROXY_FAULT);
     case GAP_PROXY_DELAY:
@@ -87,8 +100,7 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
     case GAP_WRITES_UNEXPLAINED:
         return note_add(summary, NOTE_WRITES_UNEXPLAINED, gap->table, gap->count);
     case GAP_HOME_COUNTS:
-        return note_add(summary, NOTE_HOME_COUNTS_MISSING,
-                        facts_regions_json(outcome, gap->regions));
+        return explain_home_counts(summary, gap->regions);
     case GAP_EARLIER_UNSETTLED:
         return gap->count > 0 ? note_add(summary, NOTE_EARLIER_WRITES_OVERWRITTEN, gap->count)
                               : note_add(summary, NOTE_EARLIER_UNSETTLED, gap->table);
@@ -107,10 +119,8 @@ static json_t *explain_gaps(struct summary *summary, enum scenario_metric metric
     const struct gaps *gaps = &summary->outcome->gaps;
     json_t *first = NULL;
     for (uint32_t i = 0; i < gaps->count; i++) {
-        bool shown = gap_affects(&gaps->at[i], metric) &&
-                     (gaps->at[i].kind != GAP_NOT_CONNECTED || summary->about != NULL ||
-                      !outcome_has_operations(summary->outcome));
-        json_t *note = shown ? explain_gap(summary, &gaps->at[i], metric) : NULL;
+        json_t *note =
+            gap_affects(&gaps->at[i], metric) ? explain_gap(summary, &gaps->at[i], metric) : NULL;
         first = first != NULL ? first : note;
     }
     return first;
@@ -268,8 +278,7 @@ static void explain_homes(struct summary *summary, enum scenario_metric metric, 
     if (unwritten != 0 || (evidence->homes.counts.partial == 0 && !measure_judged_homes(outcome)))
         note_add(summary, NOTE_NO_HOME_WRITE, facts_regions_json(outcome, unwritten));
     else if (evidence->homes.counts.partial != 0)
-        note_add(summary, NOTE_HOME_COUNTS_MISSING,
-                 facts_regions_json(outcome, evidence->homes.counts.partial));
+        explain_home_counts(summary, evidence->homes.counts.partial);
     else if (metric == METRIC_TAKEOVER)
         note_add(summary, !range.measured   ? NOTE_TAKEOVER_UNTRIED
                           : range.least > 0 ? NOTE_NO_TAKEOVER

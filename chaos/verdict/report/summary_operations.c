@@ -78,6 +78,28 @@ static void add_names(struct summary *summary)
     }
 }
 
+/* Warns where the journal shows failures that the operations do not. */
+static void add_disagreements(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct failover_outage *stayed = &outcome->operations.stayed;
+    bool recovered = outcome->worst_outage.conduct == FAILOVER_MOVED;
+    note_add(summary, NOTE_OPERATIONS_CONTRADICTED, outcome->operations.contradicted);
+    if (recovered && stayed->table != 0)
+        note_add(summary, NOTE_WRITES_DID_NOT_MOVE, facts_region(outcome, stayed->region),
+                 outcome->versions->names[stayed->table].text);
+    if (recovered && outcome->evidence->operations.source == OPERATIONS_OF_SWITCH)
+        note_add(summary, NOTE_FOREIGN_FAILURES, outcome->users.foreign_failures,
+                 facts_regions_json(outcome, outcome->users.foreign_regions));
+}
+
+json_t *summary_unread_operations(struct summary *summary)
+{
+    const struct operation_log *log = &summary->outcome->evidence->operations;
+    return note_add(summary, NOTE_OPERATIONS_UNREAD, log->unread.first_line, log->unread.why,
+                    numbers_since(1, log->unread.count));
+}
+
 void summary_operations(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
@@ -89,13 +111,12 @@ void summary_operations(struct summary *summary)
     add_evidence(summary);
     add_names(summary);
     note_add(summary, NOTE_FAILED_BEFORE, found->figures.failed_before);
-    note_add(summary, NOTE_OPERATIONS_CONTRADICTED, found->contradicted);
+    add_disagreements(summary);
     note_add(summary, NOTE_LOSSES_UNTESTED, judge_only_reads(outcome));
     if (found->figures.fewest_operations < OPERATIONS_ENOUGH && unrecovered == NULL &&
         (found->required || judge_has_threshold(outcome, METRIC_FAILOVER)))
         note_add(summary, NOTE_FEW_OPERATIONS, found->figures.fewest_operations);
-    note_add(summary, NOTE_OPERATIONS_UNREAD, log->unread.first_line, log->unread.why,
-             numbers_since(1, log->unread.count));
+    summary_unread_operations(summary);
     if (unrecovered != NULL && log->unread.count == 0)
         summary_explain_operations(summary);
 }
@@ -147,8 +168,8 @@ void summary_explain_operations(struct summary *summary)
     else if (most->doubt == RECOVERY_CEASED)
         note_add(summary, NOTE_OPERATIONS_CEASED, note_duration(most->ns));
     else
-        note_add(summary, NOTE_OPERATIONS_SPARSE, note_duration(found->figures.least_ns),
-                 note_duration(most->ns));
+        note_add(summary, NOTE_OPERATIONS_SPARSE, note_duration(most->ns),
+                 note_duration(found->figures.least_ns));
 }
 
 void summary_explain_outage(struct summary *summary, const struct failover_outage *outage)

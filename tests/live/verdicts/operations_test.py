@@ -82,7 +82,7 @@ class Drills(unittest.TestCase):
         self.assertEqual(report["figures"]["failed_operations"], report["operations"]["names"][0]["failed"])
         self.assertEqual((report["figures"]["failed_over"], report["operations"]["source"]), (True, "program"))
         notes.one(report, "failover", estimated=False)
-        notes.none(report, "no_retry", "unlimited_unretried", "wait", "operations_contradicted")
+        notes.none(report, "no_retry", "unlimited_unretried", "wait", "operations_contradicted", "writes_did_not_move")
 
     def test_names_and_errors_stay_text(self):
         drill = self.drills["moves"]
@@ -123,6 +123,7 @@ class Drills(unittest.TestCase):
         report = self.report("lies", PASS)
         self.assertEqual(report["conclusion"], "warning")
         self.assertGreater(notes.one(report, "operations_contradicted")["count"], 0)
+        notes.one(report, "writes_did_not_move", region=USA, table="orders")
 
     def test_the_loss_of_an_unused_region_shows_nothing(self):
         self.assertEqual(notes.doubts(self.report("another Region", UNKNOWN), "failed_over"), ["region_untested"])
@@ -138,7 +139,8 @@ class Drills(unittest.TestCase):
         drill = self.drills["reads"]
         saved = shutil.copytree(drill.run, drill.folder / "copy") / "operations.ndjson"
         lines = saved.read_bytes().splitlines(keepends=True)
-        for content in (b"".join(lines[1:]), b"".join(lines[:-1]), (self.drills["moves"].run / saved.name).read_bytes()):
+        foreign = (self.drills["moves"].run / saved.name).read_bytes()
+        for content in (b"".join(lines[1:]), b"".join(lines[:-1]), foreign):
             saved.write_bytes(content)
             self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, ERROR)
         saved.unlink()

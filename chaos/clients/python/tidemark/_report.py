@@ -52,7 +52,7 @@ class _Figures(abc.ABC):
 
     @property
     def failover_seconds(self) -> float:
-        """The failover time: that of a service's users, or else the longest wait for a write. Of a range, its upper bound."""
+        """The failover time: a service's, or else the longest wait for a write. Of a range, its upper bound."""
         return self.figure("failover_at_most")
 
 

@@ -26,7 +26,7 @@ static const struct drawing {
     const char *notes; /* the policy is `manual` if they have that word, or nobody_moved */
     const char *users[2];
     const char *table[2]; /* w: a write; W: one of 3 s; v: one to another table; e: an error; o: a
- write with other content; n: a failed lookup */
+ write with other content; n: a failed lookup; c: a dropped connect */
 } drawings[] = {
     {"failover {'duration':3} found_unhealthy {'region':'us-east-1','duration':2} users_moved "
      "{'duration':1} user_errors {'count':6,'requests':10}",
@@ -155,6 +155,11 @@ static const struct drawing with_operations[] = {
     {"failover {'duration':{'at_most':2.5}}", {"R!ggggggggg"}, {" wwwwoeoooo"}},
     {"perhaps_hidden", {"Rgggggggg"}, {" wnnnnnnw"}},
     {"failover_none", {"Rgggggggg"}, {" wnnnnnnw", "   wwwww"}},
+    {"failover {'duration':{'at_most':4}}",
+     {"R!gggggggD", "          gg"},
+     {"w ccccccc", "      wwwwww"}},
+    {"foreign_failures {'count':2}", {"R!dxD", "     gggg"}, {"w     e e", "     o o"}},
+    {"!foreign_failures", {"R!dxD", "     gggg"}, {"w     e e", "     w w w"}},
 };
 
 static char letter_at(const char *line, size_t step)
@@ -174,13 +179,13 @@ static void draw(struct evidence *evidence, const struct drawing *drawing, uint8
                                   at_ns,
                                   .digest = call == 'o',
                                   .table = call == 'v',
-                                  .role = call == 'n' ? HISTORY_EVIDENCE : HISTORY_REQUEST,
-                                  .probe = call == 'n',
+                                  .role = strchr("nc", call) ? HISTORY_EVIDENCE : HISTORY_REQUEST,
+                                  .probe = strchr("nc", call) != NULL,
+                                  .connect = call == 'c',
                                   .lookup = call == 'n',
                                   .region = region,
                                   .action = HISTORY_ACTION_REPLACES,
-                                  .outcome =
-                                      call == 'e' || call == 'n' ? HISTORY_INFO : HISTORY_OK};
+                                  .outcome = strchr("enc", call) ? HISTORY_INFO : HISTORY_OK};
     if (user == '!')
         *evidence_fault(evidence) = (struct evidence_fault){
             .verb = VERB_PROCESS_KILL, .regions = 1u << region, .from_ns = at_ns};
@@ -225,6 +230,7 @@ static void check_drawings(const struct drawing *first, size_t count, enum opera
         measure_service(&outcome);
         measure_operations(&outcome);
         measure_users(&outcome);
+        measure_operations_outages(&outcome);
         assert_summary(&outcome, at->notes);
     }
 }

@@ -49,18 +49,31 @@ static int by_subject(const void *a, const void *b)
                                       : by_start(a, b);
 }
 
-/* Lists the failed lookups and connects, and returns their number. They name no item, so any write
- * that follows in time may be their retry, or any read if the service never writes. */
+/* Reads the log from row *next on up to this time, and keeps the set of Regions in a state. */
+static void track_until(const struct user_log *log, uint64_t at_ns, enum user_kind state,
+                        uint32_t *next, unsigned *set)
+{
+    for (; *next < log->count && log->rows[*next].to_ns < at_ns; ++*next)
+        user_row_track(&log->rows[*next], state, set);
+}
+
+/* Lists the failed lookups and connects, and returns their number. They name no item, so a write
+ * that follows in time may be their retry, or a read if the service never writes. But a Region with
+ * users of its own has such requests anyway. */
 static uint32_t list_connects(const struct outcome *outcome, uint64_t patience_ns,
                               struct attempt *to)
 {
     const struct history *history = &outcome->history;
     uint64_t *ends cleanup(array_free) = xcalloc((size_t)history->count + 1, sizeof(*ends));
     uint32_t end_count = 0, count = 0;
-    for (const struct history_op *op = history->ops; op < history->ops + history->count; op++)
-        if (failover_counts(op) && history_is_good(op) &&
+    unsigned drained = 0;
+    for (uint32_t i = 0, row = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        track_until(&outcome->user_log, op->return_ns, USER_DRAINED, &row, &drained);
+        if (failover_counts(op) && history_is_good(op) && drained >> op->region & 1 &&
             (failover_is_write(op) || outcome->evidence->tally.promised == 0))
             ends[end_count++] = op->return_ns;
+    }
     numbers_sort(ends, end_count);
     for (const struct history_op *op = history->ops; op < history->ops + history->count; op++)
         if (op->lookup || op->connect)
@@ -222,13 +235,11 @@ static void find_spans(struct outcome *outcome, uint8_t region, const struct att
  * them. That may have been a probe, so they only give a warning. */
 static void count_foreign(struct outcome *outcome, const struct attempt *failures, uint32_t count)
 {
-    const struct user_log *log = &outcome->user_log;
     unsigned down = 0;
     for (uint32_t i = 0, row = 0; i < count; i++) {
         const struct history_op *op = failures[i].op;
-        for (; row < log->count && log->rows[row].to_ns < op->invoke_ns; row++)
-            user_row_track(&log->rows[row], USER_DOWN, &down);
-        if (op->probe || op->region >= SCENARIO_REGIONS_MAX || !(down >> op->region & 1))
+        track_until(&outcome->user_log, op->invoke_ns, USER_DOWN, &row, &down);
+        if (op->probe || !(down >> op->region & 1))
             continue;
         outcome->users.foreign_failures++;
         outcome->users.foreign_regions |= UINT64_C(1) << op->region;

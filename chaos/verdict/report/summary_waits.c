@@ -134,8 +134,12 @@ static bool is_none(const struct outcome *outcome, struct range time, bool struc
         return false;
     if (!outcome_has_service(outcome) && !outcome_has_operations(outcome))
         return !struck && failover_is_latency(&outcome->failover);
+    /* A program may have failed over although no operation failed. */
+    bool requests_failed =
+        outcome->failover.failures > 0 ||
+        (!outcome_has_service(outcome) && gaps_find(&outcome->gaps, GAP_NOT_CONNECTED) != NULL);
     bool failed = outcome_has_operations(outcome)
-                      ? outcome->operations.figures.failing_outages + outcome->failover.failures > 0
+                      ? outcome->operations.figures.failing_outages > 0 || requests_failed
                       : outcome->users.bad > 0;
     return !failed && !outcome->users.moved &&
            time.most < (struck ? (double)USER_PATIENCE_NS : INFINITY);

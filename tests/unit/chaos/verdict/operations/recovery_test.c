@@ -67,6 +67,8 @@ static const struct drawing {
     {"in flight at that stop", "l    ####", {"oooox-ooo"}, true, 11, 15, RECOVERY_SPARSE},
     {"a pause that ends in errors", " pppp  ", {"ooxxxoo"}, true, 21, NONE, RECOVERY_UNSEEN},
     {"a pause before a stop", " pp#### ", {"oooxoooo"}, true, 1, 15, RECOVERY_SPARSE},
+    {"with errors in both", " pp#### ", {"oxxxoooo"}, true, 21, 30, RECOVERY_SPARSE},
+    {"a success that ends too late", " ###  ", {"oxxo-o"}, true, 11, NONE, RECOVERY_UNSEEN},
     {"a fence before a move", "   r", {"oxxxxoo"}, false, 31, 40, RECOVERY_SPARSE},
     {"two moves", " r    r", {"oxooooxoo"}, false, 1, 10, RECOVERY_SPARSE},
 };

@@ -61,7 +61,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     const uint8_t *newline = memchr(data, '\n', size);
     compare_with_jansson(bytes_make(data, newline != NULL ? (size_t)(newline - data) : size));
-    naming_print_request(bytes_make(data, size), &name);
+    check(naming_add_request(&log.names, bytes_make(data, size), &name) != 0);
     operation_reader_feed(&reader, bytes_make(data, size / 2));
     operation_reader_feed(&reader, bytes_make(data + size / 2, size - size / 2));
     operation_reader_finish(&reader, reader.clock.stopped_ns);

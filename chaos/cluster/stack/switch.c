@@ -199,9 +199,7 @@ static void on_request(void *context, struct relay_request *request)
         request->target = &stack->target;
     request->last = request->target != &stack->target;
     request->note = user.len > 0 ? UINT32_MAX : home;
-    buf_reset(&stacks->name);
-    naming_print_request(request->head, &stacks->name);
-    request->tag = operation_texts_add(&stacks->operations.names, buf_view(&stacks->name));
+    request->tag = naming_add_request(&stacks->operations.names, request->head, &stacks->name);
 }
 
 /* Whether a user who leaves was waiting for the rest of the answer. Others want only its head, or

@@ -30,7 +30,8 @@ static struct bytes take_until(struct bytes *from, const char *marks)
     return taken;
 }
 
-void naming_print_request(struct bytes head, struct buf *to)
+/* Appends the name, and returns the length of its method with the space after it. */
+static size_t print_request(struct bytes head, struct buf *to)
 {
     while (text_take_prefix(&head, "\r\n")) /* a client may end its last request with one */
         continue;
@@ -48,6 +49,21 @@ void naming_print_request(struct bytes head, struct buf *to)
         else
             buf_append(to, segment.at, segment.len);
     }
+    return method.len + 1;
+}
+
+uint16_t naming_add_request(struct operation_texts *names, struct bytes head, struct buf *scratch)
+{
+    const uint32_t count = names->count;
+    buf_reset(scratch);
+    const size_t method_len = print_request(head, scratch);
+    const uint16_t own = operation_texts_add(names, buf_view(scratch));
+    if (own != 0 && names->count == count)
+        return own;
+    scratch->len = method_len; /* add the shared name too, while there is room for it */
+    buf_append_text(scratch, OTHER);
+    const uint16_t shared = operation_texts_add(names, buf_view(scratch));
+    return own != 0 ? own : shared;
 }
 
 /* ---- Choosing ---- */

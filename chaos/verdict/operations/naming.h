@@ -20,8 +20,9 @@ struct naming {
     } of[OPERATION_TEXTS_MAX + 1]; /* by operation.name */
 };
 
-/* Appends the method and the path of an HTTP request, with `*` for each segment like an id. */
-void naming_print_request(struct bytes head, struct buf *to);
+/* Adds the name of an HTTP request, and returns its number: its method and its path, with `*` for
+ * each segment like an id. If `names` is full, it gets the name that its method shares. */
+uint16_t naming_add_request(struct operation_texts *names, struct bytes head, struct buf *scratch);
 /* Chooses the names. Those of the switch go by the requests that ended before `calm_until_ns`. The
  * texts borrow the log and the arena. */
 void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, struct arena *arena,

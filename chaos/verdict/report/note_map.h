@@ -191,9 +191,9 @@ NOTE(COMMAND_MET_FAULT, WARNING, "Faults", "{event}")
 NOTE(OPERATIONS_FAILED, FIGURE, "Failover", "Operations failed from {first} to {last}."
      "< They recovered {recovery} after the outage began.>")
 NOTE(OPERATION_WAITED, FIGURE, "Failover", "One {name} waited {duration}, until {last}.")
-NOTE(OPERATION_NAME, FIGURE, "Operations", "{name}: {count} in all,< {failed} failed< (first: {error})>,>"
-     "< {rejected} rejected,>< {unfinished} unfinished,> longest wait {longest_wait}"
-     "<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
+NOTE(OPERATION_NAME, FIGURE, "Operations", "{name}: {count} in all,< {failed} failed"
+     "< (first: {error})>,>< {rejected} rejected,>< {unfinished} unfinished,> longest wait "
+     "{longest_wait}<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
 NOTE(FAILED_BEFORE, WARNING, "Operations", "{count} operation[|s] failed before the first fault, "
      "which the failover time leaves out.")
 NOTE(FEW_OPERATIONS, CAVEAT, "Operations", "An outage had only {count} operation[|s], so luck may "
@@ -204,8 +204,8 @@ NOTE(OPERATIONS_CONTRADICTED, CAVEAT, "Operations", "{count} write[|s] failed du
 NOTE(WRITES_DID_NOT_MOVE, CAVEAT, "Operations", "The operations recovered while {region} was "
      "stopped, but no other Region took its writes to table {table}.",
      "Check that an operation waits for its write, and fails when the write does.")
-NOTE(FOREIGN_FAILURES, CAVEAT, "Users", "{count} DynamoDB request[|s] to {regions} failed without a "
-     "successful retry while the instance there was down, so another instance depends on that "
+NOTE(FOREIGN_FAILURES, CAVEAT, "Users", "{count} DynamoDB request[|s] to {regions} failed without "
+     "a successful retry while the instance there was down, so another instance depends on that "
      "Region.", "Unless these are probes, let each instance use its own Region.")
 NOTE(LOSSES_UNTESTED, CAVEAT, "Untested",
      "{-reads}The program only read, so no loss of data was tested.")
@@ -361,8 +361,8 @@ DOUBT(OPERATION_HUNG, "One {name} was still waiting when the< outage ended{-in_o
       "work queues up, stop trying the failed Region first.")
 DOUBT(OPERATIONS_CEASED, "The operations ceased {duration} before the outage ended.",
       "Keep the load running until the outage is over.")
-DOUBT(OPERATIONS_SPARSE, "The operations show only that the failover took at most {at_most}, and at "
-      "least {at_least}.", "Start operations more often, also after errors.")
+DOUBT(OPERATIONS_SPARSE, "The operations show only that the failover took at most {at_most}, and "
+      "at least {at_least}.", "Start operations more often, also after errors.")
 DOUBT(REGION_UNTESTED, "{region} had got no request for items before its outage.",
       "Let the program use that Region, or lose the one that it uses.")
 #define NO_FAILOVER " The program has no failover, or the outage (--for) was too short."

@@ -27,9 +27,29 @@ static void a_request_is_named_by_its_route(void **state)
     };
     for (size_t i = 0; i < array_len(cases); i++) {
         struct buf name cleanup(buf_deinit) = {0};
-        naming_print_request(bytes_text(cases[i][0]), &name);
-        assert_string_equal(buf_text(&name), cases[i][1]);
+        struct operation_log log cleanup(operation_log_deinit) = {0};
+        uint16_t number = naming_add_request(&log.names, bytes_text(cases[i][0]), &name);
+        assert_string_equal(operation_texts_get(&log.names, number), cases[i][1]);
     }
+}
+
+/* Otherwise the paths that failed before the limit could never be seen to recover. */
+static void paths_beyond_the_limit_share_the_name_of_rare_ones(void **state)
+{
+    (void)state;
+    struct operation_log log cleanup(operation_log_deinit) = {.source = OPERATIONS_OF_SWITCH};
+    struct buf name cleanup(buf_deinit) = {0};
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct naming naming;
+    for (int i = 0; i < 2 * OPERATION_TEXTS_MAX; i++) {
+        const struct phrase head =
+            text_phrase("GET /%c%c%c ", 'a' + i % 16, 'a' + i / 16 % 16, 'a' + i / 256);
+        uint16_t number = naming_add_request(&log.names, bytes_text(head.text), &name);
+        assert_true(operation_log_add(&log, operation_make(OPERATION_OK, 0, 0, number)));
+    }
+    naming_choose(&log, CALM_NS, &arena, &naming);
+    assert_int_equal(naming.count, 1);
+    assert_string_equal(naming.names[0], "GET (other)");
 }
 
 static struct operation add(struct operation_log *log, const char *name,
@@ -85,6 +105,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_request_is_named_by_its_route),
+        cmocka_unit_test(paths_beyond_the_limit_share_the_name_of_rare_ones),
         cmocka_unit_test(rare_routes_share_a_name_and_usual_rejections_succeed),
         cmocka_unit_test(the_rarest_of_too_many_names_are_shared),
     };

@@ -15,7 +15,12 @@ _Static_assert((int)SERVICE_REGIONS_MAX == (int)SCENARIO_REGIONS_MAX, "a set of 
 
 static const struct choice policies[] = {
     {"failover", SERVICE_FAILOVER}, {"nearest", SERVICE_NEAREST}, {"manual", SERVICE_MANUAL}, {0}};
-static const struct choice presets[] = {{"quick", false}, {"route53", true}, {0}};
+static const struct choice presets[] = {
+    {"quick", SERVICE_QUICK}, {"route53", SERVICE_ROUTE53}, {"template", SERVICE_TEMPLATE}, {0}};
+static const struct service_settings route53 = {.interval_ns = 30 * SECOND_NS,
+                                                .timeout_ns = 2 * SECOND_NS,
+                                                .checkers = 15,
+                                                .ttl_ns = 60 * SECOND_NS};
 
 /* ---- Copies that the user runs ---- */
 
@@ -90,13 +95,16 @@ static const struct field fields[] = {
      .help = "Users go to the first healthy Region, to their own, or to those that are on"},
     {"off", FIELD_REGIONS, OF(off), .help = "The Regions whose routing control begins off"},
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
-     .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a ttl of 60s"},
+     .help = "route53 makes the defaults 15 checkers, an interval of 30s, a timeout of 2s and a ttl "
+             "of 60s. template first takes what it can from the files of `cluster.tables`"},
     {"interval", TIME(interval_ns, SECOND_NS / 100), .standard = "1s",
      .help = "The time from one health check to the next"},
     {"timeout", TIME(timeout_ns, SECOND_NS / 100),
      .help = "How long a health check may take; at most the interval, which is the default"},
     {"threshold", FIELD_WHOLE, OF(threshold), .min = 1, .max = 100, .standard = "3",
      .help = "So many checks in a row make a Region unhealthy, or healthy again"},
+    {"checkers", FIELD_WHOLE, OF(checkers), .min = 1, .max = SERVICE_CHECKERS_MAX, .standard = "1",
+     .help = "So many checkers vote. A Region is healthy while more than 18 % of them say so"},
     {"ttl", TIME(ttl_ns, 0), .standard = "2s", .help = "How long a resolver keeps its answer"},
     {"stragglers", FIELD_SHARE, OF(stragglers), .standard = "0",
      .help = "The share of the users who keep an old answer for `straggle` longer"},
@@ -110,13 +118,16 @@ const struct shape scenario_shape_service = {fields, array_len(fields)};
 
 static void fill_times(const struct node *node, struct service_settings *service)
 {
-    if (service->preset && node_find(node, "interval") == NULL)
-        service->interval_ns = 30 * SECOND_NS;
-    if (service->preset && node_find(node, "ttl") == NULL)
-        service->ttl_ns = 60 * SECOND_NS;
+    bool of_aws = service->preset != SERVICE_QUICK;
+    if (of_aws && node_find(node, "interval") == NULL)
+        service->interval_ns = route53.interval_ns;
+    if (of_aws && node_find(node, "checkers") == NULL)
+        service->checkers = route53.checkers;
+    if (of_aws && node_find(node, "ttl") == NULL)
+        service->ttl_ns = route53.ttl_ns;
     if (service->timeout_ns == 0)
-        service->timeout_ns = service->preset && service->interval_ns > 2 * SECOND_NS
-                                  ? 2 * SECOND_NS
+        service->timeout_ns = of_aws && service->interval_ns > route53.timeout_ns
+                                  ? route53.timeout_ns
                                   : service->interval_ns;
 }
 
@@ -173,6 +184,22 @@ bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_co
     scenario_read_service(&reader, node_find(documents[0], "service"), &scenario);
     *ret = scenario.service;
     return reader.errors == 0;
+}
+
+uint64_t service_move_ns(const struct service_settings *service)
+{
+    uint64_t detection_ns = service->threshold * service->interval_ns + service->timeout_ns;
+    return (service->policy != SERVICE_MANUAL ? detection_ns : 0) + service->ttl_ns +
+           (service->stragglers > 0 ? service->straggle_ns : 0);
+}
+
+struct service_settings service_with_route53(struct service_settings service)
+{
+    service.interval_ns = route53.interval_ns;
+    service.timeout_ns = route53.timeout_ns;
+    service.checkers = route53.checkers;
+    service.ttl_ns = route53.ttl_ns;
+    return service;
 }
 
 const char *service_policy_name(enum service_policy policy)

@@ -12,11 +12,13 @@
 #include "conflict/base/arena.h"
 #include "conflict/base/bytes.h"
 
-enum { SERVICE_REGIONS_MAX = 8 };
+enum { SERVICE_REGIONS_MAX = 8, SERVICE_CHECKERS_MAX = 64 };
 #define SERVICE_ABSENT                                                                             \
     "this cluster has no service: start it with --service, or add the key `service`"
 
 enum service_policy { SERVICE_FAILOVER, SERVICE_NEAREST, SERVICE_MANUAL };
+/* SERVICE_TEMPLATE has the defaults of SERVICE_ROUTE53, for what the files of tables lack. */
+enum service_preset { SERVICE_QUICK, SERVICE_ROUTE53, SERVICE_TEMPLATE };
 
 /* A Region is its index in the cluster, and a set of Regions has a bit for each index. */
 struct service_settings {
@@ -25,10 +27,10 @@ struct service_settings {
     uint8_t regions;                            /* that have a copy; 0: there is no service */
     uint8_t off;                                /* whose routing control begins off */
     uint8_t policy;                             /* enum service_policy */
-    uint8_t preset;
+    uint8_t preset;                             /* enum service_preset */
     const char *health;      /* a path; NULL: the port must accept */
     const char *user_header; /* NULL: each connection is a user */
-    uint64_t interval_ns, timeout_ns, threshold;
+    uint64_t interval_ns, timeout_ns, threshold, checkers;
     uint64_t ttl_ns, straggle_ns;
     double stragglers;
     uint64_t start_ns;
@@ -37,6 +39,10 @@ struct service_settings {
 /* Reads {"service": ...} for a cluster of these Regions. Each line of `error` is a mistake. */
 bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_count,
                   struct arena *arena, struct buf *error, struct service_settings *ret);
+/* Returns the longest time from a Region's failure until the routing has moved its last user. */
+uint64_t service_move_ns(const struct service_settings *service);
+/* Returns the settings with the times and checkers of the preset route53. */
+struct service_settings service_with_route53(struct service_settings service);
 const char *service_policy_name(enum service_policy policy);
 /* "policy" or "preset", if the word is one of their values; else NULL. */
 const char *service_key_of(const char *word);

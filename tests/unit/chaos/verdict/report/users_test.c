@@ -222,7 +222,7 @@ static void check_drawings(const struct drawing *first, size_t count, enum opera
                                       ? SERVICE_MANUAL
                                       : SERVICE_FAILOVER;
         evidence_init(&evidence, &scenario);
-        evidence.operations = (struct operation_log){source, .stopped_ns = 2 * ZERO_NS};
+        evidence.operations = (struct operation_log){(uint8_t)source, .stopped_ns = 2 * ZERO_NS};
         evidence.tally.promised = source != OPERATIONS_NONE;
         evidence.ongoing = source != OPERATIONS_NONE;
         for (size_t i = 0; i < 64; i++)

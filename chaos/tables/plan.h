@@ -110,6 +110,7 @@ struct table_plans {
     json_t *used_parameters;     /* those of the names that a template knows */
     const char *false_condition; /* a line on a table that its Condition left out without a note */
     uint64_t stack_regions;      /* those that a template was read for, as bits by ID */
+    bool has_routing;            /* the files have a record with failover or latency routing */
     /* While a template is read for one of several Regions: that Region. Notes then name it. */
     const char *stack_region;
     struct buf notes; /* lines for the user: what was left out or changed */

@@ -81,7 +81,7 @@ class Python(Served):
 
     def test_a_handler_whose_retries_outlast_its_timeout_does_not_pass(self):
         folder = self.drill(UNKNOWN, 25)
-        notes.one(notes.of_run(folder / "out"), "table_stayed", region=USA)
+        notes.one(notes.of_run(folder / "out"), "no_recovery")
         self.assertIn("Task timed out after 2.00 seconds", (folder / f"out/service-{EUROPE}.log").read_text())
 
 

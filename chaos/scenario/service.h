@@ -13,6 +13,7 @@
 #include "conflict/base/bytes.h"
 
 enum { SERVICE_REGIONS_MAX = 8, SERVICE_CHECKERS_MAX = 64 };
+#define SERVICE_LOG_FORMAT "%s/service-%s.log" /* of a folder and a Region */
 #define SERVICE_ABSENT                                                                             \
     "this cluster has no service: start it with --service, or add the key `service`"
 
@@ -28,8 +29,8 @@ struct service_settings {
     uint8_t off;                                /* whose routing control begins off */
     uint8_t policy;                             /* enum service_policy */
     uint8_t preset;                             /* enum service_preset */
-    const char *health;      /* a path; NULL: the port must accept */
-    const char *user_header; /* NULL: each connection is a user */
+    const char *health;                         /* a path; NULL: the port must accept */
+    const char *user_header;                    /* NULL: each connection is a user */
     uint64_t interval_ns, timeout_ns, threshold, checkers;
     uint64_t ttl_ns, straggle_ns;
     double stragglers;

@@ -266,6 +266,14 @@ static void close_server(struct pair *pair)
         tcp_close(&server->tcp);
 }
 
+static void report_closed(struct pair *pair)
+{
+    const struct relay_handler *handler = &pair->relay->handler;
+    if (pair->stage != STAGE_CLOSING && pair->result.target != NULL)
+        handler->closed(handler->context, &pair->result);
+    pair->stage = STAGE_CLOSING;
+}
+
 static void close_pair(struct pair *pair)
 {
     close_server(pair);
@@ -286,6 +294,7 @@ static void report(struct pair *pair, enum relay_end end)
 
 static enum stage finish(struct pair *pair)
 {
+    report_closed(pair);
     close_server(pair);
     tcp_finish(&pair->client->tcp);
     tcp_read(&pair->client->tcp, !pair->client->ended);
@@ -314,11 +323,12 @@ static enum stage step_idle(struct pair *pair)
         return STAGE_IDLE;
     struct relay_target *kept = request->target = pair->server != NULL ? request->target : NULL;
     request->head = buf_view(&pair->client->in);
+    request->first = pair->result.target == NULL;
     relay->handler.route(relay->handler.context, request);
     if (request->refusal != NULL)
         return refuse(pair, request->refusal);
     pair->result =
-        (struct relay_result){request->target, RELAY_UNDER_WAY, request->tag,
+        (struct relay_result){request, request->target, RELAY_UNDER_WAY,
                               .began_ns = relay->loop->mono_ns, .heard_ns = relay->loop->mono_ns};
     if (request->target != kept)
         close_server(pair);
@@ -397,7 +407,10 @@ static void pump(struct loop_task *task)
             pair->stage = step_idle(pair); /* its last request counts too */
         if (pair->stage == STAGE_ASKING)
             report(pair, RELAY_ABANDONED);
-        if (pair->stage != STAGE_CLOSING || client->failed || tcp_queued(&client->tcp) == 0)
+        bool is_flushing =
+            pair->stage == STAGE_CLOSING && !client->failed && tcp_queued(&client->tcp) > 0;
+        report_closed(pair);
+        if (!is_flushing)
             close_pair(pair);
         return;
     }
@@ -419,6 +432,7 @@ static void on_connection(uv_stream_t *listener, int status)
     struct pair *pair = xcalloc(1, sizeof(*pair));
     pair->relay = relay;
     pair->request.connection = relay->accepted++;
+    pair->result.request = &pair->request;
     pair->result.began_ns = pair->result.heard_ns = relay->loop->mono_ns;
     pair->client = side_new(pair, HTTP_REQUEST);
     pair->client->connected = uv_accept(listener, (uv_stream_t *)&pair->client->tcp.handle) == 0;

@@ -25,12 +25,13 @@ struct relay_target {              /* the owner's; it outlives the relay */
 };
 
 struct relay_request {
-    uint64_t connection; /* numbered from 0 */
+    uint64_t connection; /* numbered from 0; the owner may give it another number */
+    bool first;          /* of its connection */
     struct bytes head;   /* for raw_head_find */
     /* At first the target to which the client is still connected, or NULL. The owner sets it. */
     struct relay_target *target;
     uint32_t note;       /* the owner's; it lasts as long as the connection */
-    uint16_t tag;        /* the owner's; the request's result has it too */
+    uint16_t tag;        /* the owner's */
     bool last;           /* the owner wants the connection closed after the answer */
     const char *refusal; /* the owner's, in place of a target: the text of a 400 */
 };
@@ -44,9 +45,9 @@ enum relay_end {
 };
 
 struct relay_result {
+    const struct relay_request *request; /* its `head` is no longer valid */
     struct relay_target *target;
     enum relay_end end;
-    uint16_t tag;
     int status;        /* 0: no answer has begun */
     bool endless;      /* the answer is a stream of server-sent events */
     bool sized;        /* it has a Content-Length, and so is no stream */
@@ -60,6 +61,9 @@ typedef void relay_result_fn(void *context, const struct relay_result *result);
 struct relay_handler {
     void (*route)(void *context, struct relay_request *request);
     relay_result_fn *ended;
+    /* Gets the last result of a connection that has had a request, once it can have no further
+     * one. The client hears of that later. */
+    relay_result_fn *closed;
     void *context;
 };
 

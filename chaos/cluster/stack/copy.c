@@ -61,7 +61,7 @@ bool copy_init(struct stack *stack, struct buf *error)
     else if (!claim_port(stack))
         return text_fail(error, "no port is free for the service in %s: %s", name, strerror(errno));
     else
-        unlink(stack->log = text_new("%s/service-%s.log", stacks->config.directory, name));
+        unlink(stack->log = text_new(SERVICE_LOG_FORMAT, stacks->config.directory, name));
     snprintf(stack->mark, sizeof(stack->mark), "x-tidemark-region: %s\r\n", name);
     if (!stack->external && stacks->config.networks != NULL)
         stack->network = &stacks->config.networks[stack_index(stack)];
@@ -148,7 +148,8 @@ void copy_reap(struct stack *stack, int flags)
 /* ---- Its start ---- */
 
 struct client_request *copy_ask(struct stack *stack, uint64_t timeout_ns,
-                                void (*done)(void *context, const struct http_answer *answer))
+                                void (*done)(void *context, const struct http_answer *answer),
+                                void *context)
 {
     const char *path = stack->stacks->quiet ? NULL : stack->stacks->settings->health;
     const struct http_header headers[] = {
@@ -161,7 +162,7 @@ struct client_request *copy_ask(struct stack *stack, uint64_t timeout_ns,
                                      .own_connection = true,
                                      .status_only = true,
                                      .connect_only = path == NULL};
-    return client_send(stack->client, &call, done, stack);
+    return client_send(stack->client, &call, done, context);
 }
 
 static void on_probed(void *context, const struct http_answer *answer)
@@ -181,7 +182,7 @@ static void on_start_timer(uv_timer_t *timer)
     uint64_t limit_ns = stack->stacks->settings->start_ns, ns = uv_hrtime() - stack->started_ns;
     const char *hint = stack->external ? "" : "; it must listen on $PORT";
     if (stack->probe == NULL)
-        stack->probe = copy_ask(stack, 0, on_probed);
+        stack->probe = copy_ask(stack, 0, on_probed, stack);
     if (ns >= limit_ns) {
         fail(stack, text_new("did not answer at %s within its start_timeout of %g s%s",
                              stack->address, (double)limit_ns / 1e9, hint));

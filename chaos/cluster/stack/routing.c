@@ -2,24 +2,32 @@
 
 #include "chaos/cluster/stack/routing.h"
 
+#include <string.h>
+
 #include "chaos/verdict/history/items.h"
+
+enum { HEALTHY_ABOVE_PERCENT = 18 }; /* of the checkers, as in Route 53 */
 
 /* If no Region is eligible, all are, as in Route 53. Under `failover` the set has only one Region,
  * so that the health of a standby changes no answer. */
-static uint8_t eligible(const struct routing *routing)
+static uint8_t eligible_if(const struct routing *routing, uint8_t healthy)
 {
     const struct service_settings *settings = routing->settings;
-    unsigned set = routing->on & (settings->policy == SERVICE_MANUAL ? 0xff : routing->healthy);
+    unsigned set = routing->on & (settings->policy == SERVICE_MANUAL ? 0xff : healthy);
     set = set != 0 ? set : settings->regions;
     return (uint8_t)(settings->policy == SERVICE_FAILOVER ? 1u << __builtin_ctz(set) : set);
 }
 
-void routing_init(struct routing *routing, const struct service_settings *settings, uint64_t now_ns)
+static uint8_t eligible(const struct routing *routing)
+{
+    return eligible_if(routing, routing->healthy);
+}
+
+void routing_init(struct routing *routing, const struct service_settings *settings)
 {
     *routing = (struct routing){.settings = settings,
                                 .healthy = settings->regions,
                                 .on = settings->regions & (uint8_t)~settings->off,
-                                .began_ns = now_ns,
                                 .deadline_ns = UINT64_MAX};
     for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++)
         routing->resolvers[i] =
@@ -28,11 +36,13 @@ void routing_init(struct routing *routing, const struct service_settings *settin
 
 /* ---- Time ---- */
 
-static uint64_t next_lookup_ns(const struct routing *routing, uint32_t resolver, uint64_t now_ns)
+/* Sets the time at which an answer that has just become stale expires. */
+static void schedule_lookup(struct routing *routing, uint32_t resolver, uint64_t now_ns)
 {
-    uint64_t ttl_ns = routing->settings->ttl_ns;
-    uint64_t age_ns = now_ns - routing->began_ns + ttl_ns * resolver / ROUTING_RESOLVERS;
-    return ttl_ns == 0 ? now_ns : now_ns + ttl_ns - age_ns % ttl_ns;
+    routing->resolvers[resolver].due_ns[0] =
+        now_ns + routing->settings->ttl_ns * (ROUTING_RESOLVERS - resolver) / ROUTING_RESOLVERS;
+    if (resolver == 0)
+        routing->slowest.chosen = false;
 }
 
 static void advance_stragglers(struct resolver *resolver, uint64_t now_ns)
@@ -48,8 +58,8 @@ void routing_advance(struct routing *routing, uint64_t now_ns)
     routing->deadline_ns = UINT64_MAX;
     for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
         struct resolver *resolver = &routing->resolvers[i];
-        if (resolver->answers[0] != eligible(routing))
-            numbers_lower(&resolver->due_ns[0], next_lookup_ns(routing, i, now_ns));
+        if (resolver->answers[0] != eligible(routing) && resolver->due_ns[0] == UINT64_MAX)
+            schedule_lookup(routing, i, now_ns);
         uint64_t lookup_ns = resolver->due_ns[0];
         if (lookup_ns <= now_ns) {
             advance_stragglers(resolver, lookup_ns);
@@ -63,13 +73,24 @@ void routing_advance(struct routing *routing, uint64_t now_ns)
     }
 }
 
-void routing_note_check(struct routing *routing, uint8_t region, bool passed, uint64_t now_ns)
+static bool is_voted_healthy(const struct routing *routing, uint8_t region)
 {
-    uint8_t *streak = &routing->streaks[region];
-    *streak = passed == (routing->healthy >> region & 1) ? 0 : (uint8_t)(*streak + 1);
-    if (*streak < routing->settings->threshold)
+    uint64_t votes = 0;
+    for (uint32_t i = 0; i < routing->settings->checkers; i++)
+        votes += !routing->checkers[region][i].unhealthy;
+    return 100 * votes > HEALTHY_ABOVE_PERCENT * routing->settings->checkers;
+}
+
+void routing_note_check(struct routing *routing, uint8_t region, uint32_t checker, bool passed,
+                        uint64_t now_ns)
+{
+    struct checker *own = &routing->checkers[region][checker];
+    own->streak = passed != own->unhealthy ? 0 : (uint8_t)(own->streak + 1);
+    if (own->streak < routing->settings->threshold)
         return;
-    *streak = 0;
+    *own = (struct checker){.unhealthy = !passed};
+    if (is_voted_healthy(routing, region) == (routing->healthy >> region & 1))
+        return;
     routing_advance(routing, now_ns);
     routing->healthy ^= (uint8_t)(1u << region);
     routing_advance(routing, now_ns);
@@ -84,11 +105,9 @@ void routing_set_controls(struct routing *routing, uint8_t on, uint64_t now_ns)
 
 bool routing_is_moving(const struct routing *routing, uint8_t healthy)
 {
-    struct routing later = *routing;
-    later.healthy = healthy;
     for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
         const uint8_t *answers = routing->resolvers[i].answers;
-        if (answers[0] != eligible(&later) ||
+        if (answers[0] != eligible_if(routing, healthy) ||
             answers[routing->settings->stragglers > 0] != answers[0])
             return true;
     }
@@ -104,25 +123,48 @@ static uint8_t spread(unsigned set, uint64_t user)
     return (uint8_t)__builtin_ctz(set);
 }
 
-static uint8_t pick(const struct service_settings *settings, unsigned answer, uint64_t user,
-                    uint8_t home)
+static uint8_t pick(const struct service_settings *settings, unsigned answer,
+                    struct routing_user user)
 {
     if (settings->policy != SERVICE_NEAREST)
-        return spread(answer, user);
-    home = home != ROUTING_NO_HOME ? home : spread(settings->regions, user);
+        return spread(answer, user.number);
+    uint8_t home =
+        user.home != ROUTING_NO_HOME ? user.home : spread(settings->regions, user.number);
     unsigned from_home = answer >> home << home;
     return (uint8_t)__builtin_ctz(from_home != 0 ? from_home : answer);
 }
 
+static bool is_slowest(const struct routing *routing, uint64_t number)
+{
+    return routing->slowest.chosen && routing->slowest.number == number;
+}
+
+bool routing_note_request(struct routing *routing, struct routing_user user, uint64_t now_ns)
+{
+    const struct service_settings *settings = routing->settings;
+    if (is_slowest(routing, user.number))
+        routing->slowest.failed_ns = UINT64_MAX;
+    bool is_gone = routing->slowest.chosen && numbers_since(routing->slowest.failed_ns, now_ns) >
+                                                  settings->ttl_ns / ROUTING_RESOLVERS;
+    if ((routing->slowest.chosen && !is_gone) ||
+        pick(settings, routing->resolvers[0].answers[0], user) ==
+            pick(settings, eligible(routing), user))
+        return false;
+    routing->slowest.chosen = true;
+    routing->slowest.number = user.number;
+    routing->slowest.failed_ns = UINT64_MAX;
+    return is_gone;
+}
+
 /* The resolver is shifted in each round of users, or all users of a resolver would have one home.
  * The multiples of the golden ratio lie evenly between 0 and 1. */
-uint8_t routing_choose(const struct routing *routing, uint64_t user, uint8_t home)
+uint8_t routing_choose(const struct routing *routing, struct routing_user user)
 {
+    uint64_t own = (7 * user.number + user.number / ROUTING_RESOLVERS) % ROUTING_RESOLVERS;
     const struct resolver *resolver =
-        &routing->resolvers[(7 * user + user / ROUTING_RESOLVERS) % ROUTING_RESOLVERS];
-    double lot = (double)((user + 1) * UINT64_C(0x9e3779b97f4a7c15) >> 11) * 0x1p-53;
-    return pick(routing->settings, resolver->answers[lot < routing->settings->stragglers], user,
-                home);
+        &routing->resolvers[is_slowest(routing, user.number) ? 0 : own];
+    double lot = (double)((user.number + 1) * UINT64_C(0x9e3779b97f4a7c15) >> 11) * 0x1p-53;
+    return pick(routing->settings, resolver->answers[lot < routing->settings->stragglers], user);
 }
 
 static double share_by(const struct service_settings *settings, unsigned answer, uint8_t region)
@@ -131,7 +173,8 @@ static double share_by(const struct service_settings *settings, unsigned answer,
         __builtin_popcount(settings->policy == SERVICE_NEAREST ? settings->regions : answer);
     int hits = 0;
     for (int user = 0; user < count; user++)
-        hits += pick(settings, answer, (uint64_t)user, ROUTING_NO_HOME) == region;
+        hits += pick(settings, answer, (struct routing_user){(uint64_t)user, ROUTING_NO_HOME}) ==
+                region;
     return (double)hits / count;
 }
 
@@ -145,4 +188,35 @@ double routing_share(const struct routing *routing, uint8_t region)
                share_by(settings, answers[1], region) * settings->stragglers;
     }
     return sum / ROUTING_RESOLVERS;
+}
+
+/* ---- Users without a name ---- */
+
+void routing_note_failure(struct routing *routing, uint64_t number, uint64_t now_ns)
+{
+    if (is_slowest(routing, number))
+        routing->slowest.failed_ns = now_ns;
+}
+
+static uint64_t take_absent(struct routing *routing, uint32_t index)
+{
+    struct routing_user *user = &routing->absent[index];
+    uint64_t number = user->number;
+    memmove(user, user + 1, (--routing->absent_count - index) * sizeof(*user));
+    return number;
+}
+
+void routing_note_disconnect(struct routing *routing, struct routing_user user)
+{
+    if (routing->absent_count == ROUTING_ABSENT_MAX)
+        (void)take_absent(routing, 0);
+    routing->absent[routing->absent_count++] = user;
+}
+
+uint64_t routing_connect(struct routing *routing, struct routing_user fresh)
+{
+    for (uint32_t i = 0; i < routing->absent_count; i++)
+        if (routing->absent[i].home == fresh.home)
+            return take_absent(routing, i);
+    return fresh.number;
 }

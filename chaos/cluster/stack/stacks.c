@@ -141,6 +141,11 @@ bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns)
     return stacks != NULL && stacks->served_ns >= since_ns;
 }
 
+struct stacks_attempts stacks_attempts(const struct stacks *stacks)
+{
+    return stacks != NULL ? stacks->attempts : (struct stacks_attempts){0};
+}
+
 json_t *stack_describe(const struct stack *stack)
 {
     static const char *const states[] = {"dead", "starting", "running", "paused"};

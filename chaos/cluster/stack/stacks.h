@@ -11,6 +11,7 @@
 
 #include "chaos/base/os/program_supervisor.h"
 #include "chaos/cluster/cluster.h"
+#include "chaos/verdict/history/attempts.h"
 #include "chaos/verdict/history/user_log.h"
 #include "chaos/verdict/operations/operation_log.h"
 #include "net/relay/relay.h"
@@ -43,9 +44,21 @@ struct stack {
     uint64_t started_ns, told_ns;
     uv_timer_t start_timer, check_timer;
     struct client *client;
-    struct client_request *probe, *check;
+    struct client_request *probe;
+
+    /* switch.c */
+    struct health_check {
+        struct stack *stack;
+        struct client_request *request; /* NULL: this checker waits for its turn */
+    } checks[SERVICE_CHECKERS_MAX];
+    uint32_t next_checker;
     uint64_t check_due_ns;
     bool failing; /* its last check, unless its state has changed since */
+};
+
+struct stacks_attempts {
+    struct attempts of_users; /* a 4xx has not worked */
+    bool beyond_503;          /* some request got anything but a 503 */
 };
 
 struct stacks_config {
@@ -98,6 +111,7 @@ const char *stacks_url(const struct stacks *stacks);
 json_t *stacks_describe(struct stacks *stacks, uint32_t seconds);
 json_t *stack_describe(const struct stack *stack);
 bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns);
+struct stacks_attempts stacks_attempts(const struct stacks *stacks);
 /* Fills two empty logs with what has happened from since_ns on, and with the requests that wait. */
 void stacks_copy_logs(struct stacks *stacks, uint64_t since_ns, struct user_log *log,
                       struct operation_log *operations);

@@ -36,6 +36,7 @@ struct stacks {
     struct buf name;    /* of the latest request */
     uint64_t began_ns;  /* of both logs */
     uint64_t served_ns; /* of the last good answer */
+    struct stacks_attempts attempts;
 };
 
 #define stacks_each(stack, stacks)                                                                 \
@@ -59,7 +60,8 @@ void copy_kill(struct stack *stack);
 void copy_reap(struct stack *stack, int flags);
 /* Asks the health check's path, or else only connects. */
 struct client_request *copy_ask(struct stack *stack, uint64_t timeout_ns,
-                                void (*done)(void *context, const struct http_answer *answer));
+                                void (*done)(void *context, const struct http_answer *answer),
+                                void *context);
 
 /* switch.c */
 bool switch_open(struct stacks *stacks, struct buf *error);

@@ -10,7 +10,8 @@
 #include "conflict/base/hash.h"
 
 #define HOME_HEADER "x-tidemark-user-region"
-enum { PORT_OFFSET = 80 }; /* from the front door's */
+#define NAMED_USER UINT32_MAX /* the note of a connection; otherwise that is its user's home */
+enum { PORT_OFFSET = 80 };    /* from the front door's */
 
 static uint64_t now_of(struct stacks *stacks)
 {
@@ -109,46 +110,62 @@ bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool un
 
 /* ---- Health checks ---- */
 
-static void note_check(struct stack *stack, bool passed)
+static void note_check(struct health_check *check, bool passed)
 {
+    struct stack *stack = check->stack;
     stack->failing = !passed && stack->state != COPY_STARTING;
     switch_log(stack, passed ? USER_CHECK_PASSED : USER_CHECK_FAILED);
-    routing_note_check(&stack->stacks->routing, stack_index(stack), passed, now_of(stack->stacks));
+    routing_note_check(&stack->stacks->routing, stack_index(stack),
+                       (uint32_t)(check - stack->checks), passed, now_of(stack->stacks));
     switch_update(stack->stacks);
 }
 
 /* The port of a paused process still accepts, and a copy that the user runs still answers. */
 static void on_checked(void *context, const struct http_answer *answer)
 {
-    struct stack *stack = context;
-    stack->check = NULL;
-    note_check(stack, answer->status >= 200 && answer->status < 400 &&
+    struct health_check *check = context;
+    const struct stack *stack = check->stack;
+    check->request = NULL;
+    note_check(check, answer->status >= 200 && answer->status < 400 &&
                           stack->state != COPY_PAUSED && stack->state != COPY_DEAD);
+}
+
+static void on_check_timer(uv_timer_t *timer);
+
+/* The checkers take turns, evenly spread over the interval. */
+static void schedule_check(struct stack *stack)
+{
+    const struct service_settings *settings = stack->stacks->settings;
+    stack->check_due_ns += settings->interval_ns / settings->checkers;
+    uv_timer_start(&stack->check_timer, on_check_timer,
+                   ms_until(stack->stacks, stack->check_due_ns), 0);
 }
 
 static void on_check_timer(uv_timer_t *timer)
 {
     struct stack *stack = container_of(timer, struct stack, check_timer);
     struct stacks *stacks = stack->stacks;
-    uint64_t interval_ns = stacks->settings->interval_ns;
-    if (stack->check != NULL) {
-        client_cancel(steal(&stack->check));
-        note_check(stack, false);
+    const struct service_settings *settings = stacks->settings;
+    struct health_check *check = &stack->checks[stack->next_checker];
+    stack->next_checker = (stack->next_checker + 1) % (uint32_t)settings->checkers;
+    check->stack = stack;
+    if (check->request != NULL) {
+        client_cancel(steal(&check->request));
+        note_check(check, false);
     }
     if (stack->target.way == RELAY_OPEN)
-        stack->check = copy_ask(stack, stacks->settings->timeout_ns, on_checked);
+        check->request = copy_ask(stack, settings->timeout_ns, on_checked, check);
     else
-        note_check(stack, false);
-    if (now_of(stacks) > stack->check_due_ns + interval_ns / 10) /* a late check gets its time */
-        stack->check_due_ns = now_of(stacks);
-    stack->check_due_ns += interval_ns;
-    uv_timer_start(timer, on_check_timer, ms_until(stacks, stack->check_due_ns), 0);
+        note_check(check, false);
+    if (now_of(stacks) > stack->check_due_ns + settings->interval_ns / 10)
+        stack->check_due_ns = now_of(stacks); /* a late check gets its time */
+    schedule_check(stack);
 }
 
 void switch_begin(struct stacks *stacks)
 {
     stacks->began_ns = now_of(stacks);
-    routing_init(&stacks->routing, stacks->settings, stacks->began_ns);
+    routing_init(&stacks->routing, stacks->settings);
     user_log_deinit(&stacks->log);
     operation_log_deinit(&stacks->operations);
     stacks_each(stack, stacks) {
@@ -156,9 +173,8 @@ void switch_begin(struct stacks *stacks)
         log_changes(stack, true);
         if (stack->failure != NULL)
             switch_log(stack, USER_CRASHED);
-        stack->check_due_ns = now_of(stacks) + stacks->settings->interval_ns;
-        uv_timer_start(&stack->check_timer, on_check_timer, ms_until(stacks, stack->check_due_ns),
-                       0);
+        stack->check_due_ns = now_of(stacks);
+        schedule_check(stack);
     }
 }
 
@@ -166,8 +182,9 @@ void switch_end_checks(struct stacks *stacks)
 {
     stacks_each(stack, stacks) {
         uv_timer_stop(&stack->check_timer);
-        if (stack->check != NULL)
-            client_cancel(steal(&stack->check));
+        for (uint32_t i = 0; i < SERVICE_CHECKERS_MAX; i++)
+            if (stack->checks[i].request != NULL)
+                client_cancel(steal(&stack->checks[i].request));
     }
 }
 
@@ -191,14 +208,17 @@ static void on_request(void *context, struct relay_request *request)
         return;
     }
     uint8_t home = own != NULL ? (uint8_t)own->index : ROUTING_NO_HOME;
-    uint64_t number =
-        user.len > 0 ? XXH64(user.at, user.len, cluster->config->seed) : request->connection;
-    struct stack *stack =
-        stacks_find(&cluster->regions[routing_choose(&stacks->routing, number, home)]);
-    if (request->target == NULL || user.len > 0 || request->note != home)
+    struct routing_user who = {request->connection, home};
+    if (user.len > 0)
+        who.number = XXH64(user.at, user.len, cluster->config->seed);
+    else if (request->first)
+        who.number = request->connection = routing_connect(&stacks->routing, who);
+    bool is_replaced = routing_note_request(&stacks->routing, who, stacks->loop->mono_ns);
+    struct stack *stack = stacks_find(&cluster->regions[routing_choose(&stacks->routing, who)]);
+    if (request->target == NULL || user.len > 0 || request->note != home || is_replaced)
         request->target = &stack->target;
     request->last = request->target != &stack->target;
-    request->note = user.len > 0 ? UINT32_MAX : home;
+    request->note = user.len > 0 ? NAMED_USER : home;
     request->tag = naming_add_request(&stacks->operations.names, request->head, &stacks->name);
 }
 
@@ -262,7 +282,7 @@ static struct operation operation_of(const struct stack *stack, const struct rel
     /* A request from before a reset has the number of a name that is gone. */
     bool is_named = result->began_ns > stacks->began_ns;
     struct operation operation =
-        operation_make(outcome, now_ns - ns, now_ns, is_named ? result->tag : 0);
+        operation_make(outcome, now_ns - ns, now_ns, is_named ? result->request->tag : 0);
     operation.region = stack_index(stack) & 15u;
     return operation;
 }
@@ -277,12 +297,26 @@ static void log_operation(const struct stack *stack, const struct relay_result *
                                               : kind == USER_CLIENT_ERROR ? OPERATION_REJECTED
                                                                           : OPERATION_OK,
                                               ns);
-    if (kind == USER_FAILED)
+    if (kind == USER_FAILED || kind == USER_CLIENT_ERROR)
         operation.error = operation_texts_add(
             &log->errors, bytes_text(text_phrase("status %d", result->status).text));
     else if (!user_is_good(kind))
         operation.error = operation_texts_add(&log->errors, bytes_literal("no whole response"));
     operation_log_roll(log, operation);
+}
+
+static bool has_failed(const struct relay_result *result)
+{
+    return result->end != RELAY_ANSWERED || result->status >= 500;
+}
+
+static void on_closed(void *context, const struct relay_result *result)
+{
+    struct stacks *stacks = context;
+    const struct relay_request *request = result->request;
+    if (request->note != NAMED_USER && (has_failed(result) || request->last))
+        routing_note_disconnect(&stacks->routing,
+                                (struct routing_user){request->connection, (uint8_t)request->note});
 }
 
 /* A stream that breaks was good until it fell silent. */
@@ -295,6 +329,11 @@ static void on_ended(void *context, const struct relay_result *result)
     enum user_kind kind = kind_of(stack, result, now_ns);
     if (stacks->stage != STACKS_SERVING)
         return;
+    if (result->request->note != NAMED_USER && has_failed(result))
+        routing_note_failure(&stacks->routing, result->request->connection, now_ns);
+    attempts_add(&stacks->attempts.of_users, user_is_good(kind) && kind != USER_CLIENT_ERROR,
+                 now_ns);
+    stacks->attempts.beyond_503 |= result->status != 503;
     stack->good += user_is_good(kind);
     stack->bad += !user_is_good(kind);
     if (user_is_good(kind))
@@ -351,8 +390,9 @@ bool switch_open(struct stacks *stacks, struct buf *error)
     address.port = config->service.has_port ? config->service.port
                    : any                    ? 0
                                             : (uint16_t)(config->port + PORT_OFFSET);
-    routing_init(&stacks->routing, stacks->settings, now_of(stacks));
-    stacks->relay = relay_new(stacks->loop, &(struct relay_handler){on_request, on_ended, stacks});
+    routing_init(&stacks->routing, stacks->settings);
+    stacks->relay =
+        relay_new(stacks->loop, &(struct relay_handler){on_request, on_ended, on_closed, stacks});
     int failed = address_hold_both(&address, &hold);
     cluster_each(region, stacks->config.cluster)
         if (failed == 0 && region->address.port == address.port) { /* it does not listen yet */

@@ -17,8 +17,6 @@
 #include "region/api/harness/home_json.h"
 #include "region/api/json/json.h"
 
-enum { DOWN_DEFAULT_MS = 20000, DOWN_SPARE_MS = 5000 };
-
 struct arguments {
     struct drill_plan plan;
     struct command_request cluster;
@@ -30,7 +28,7 @@ struct arguments {
     const struct row_outage *outages[DRILL_OUTAGE_COUNT];
     uint32_t outage_count;
     uint64_t jobs, repeat;
-    struct phrase down; /* the default of --for */
+    char *warning; /* of the default routing; may be NULL */
     bool print, json, quiet, realistic, sandbox;
 };
 
@@ -55,13 +53,13 @@ static const struct option_row options[] = {
     {"lose", "REGION", "The Region that fails (default with --outages: the first)",
      MEMBER(plan.region)},
     {"disk", NULL, "Without --outages: the Region loses its disk too", MEMBER(plan.disk)},
-    {"for", "TIME", "How long an outage lasts (default with --outages: 20s, or 5s more than your "
-     "longest threshold on a wait)", MEMBER(plan.down)},
+    {"for", "TIME", "How long an outage lasts (default with --outages: 20s, or as long as your "
+     "thresholds and the routing need)", MEMBER(plan.down)},
     {"before", "TIME",
      "How long to wait before the outage (default: 5s). The wait begins with the first operation "
      "that succeeds, or the first write in that Region or of that home",
      MEMBER(plan.before), .abbreviations = {"b"}},
-    {"after", "TIME", "How long the program may go on afterwards (default: 15s)",
+    {"after", "TIME", "How long the program may go on afterwards (default: 15s, or as long as the routing needs)",
      MEMBER(plan.after), .abbreviations = {"a"}},
     {.help = "The cluster:", .group = 2},
     {"tables", "PATH", "Make the tables of this file first; repeatable", MEMBER(sources.tables)},
@@ -164,7 +162,7 @@ static const char *write_help(struct buf *to)
 static bool check_time(const char *option, const char *time, struct buf *error)
 {
     uint64_t ns;
-    return (value_time(bytes_text(time), &ns) && ns > 0) ||
+    return time == NULL || (value_time(bytes_text(time), &ns) && ns > 0) ||
            text_fail(error, "--%s: expected a time above 0, such as 5s or 500ms", option);
 }
 
@@ -206,29 +204,11 @@ static bool read_outages(struct arguments *arguments)
     return true;
 }
 
-/* Returns the longest threshold that the outage must outlast, or it could not be broken. */
-static uint64_t longest_wait_ms(const struct thresholds *thresholds)
+static bool check_times(const struct drill_plan *plan, struct buf *error)
 {
-    uint64_t longest_ns = 0, ns;
-    for (uint32_t i = 0; i < thresholds->count; i++) {
-        enum scenario_metric metric = thresholds->at[i].metric;
-        if (scenario_metric_info(metric)->timing && metric != METRIC_FAILBACK &&
-            value_time(bytes_text(thresholds->at[i].value), &ns) && ns > longest_ns)
-            longest_ns = ns;
-    }
-    return longest_ns / 1000000;
-}
-
-static bool read_times(struct arguments *arguments, struct buf *error)
-{
-    struct drill_plan *plan = &arguments->plan;
-    uint64_t ms = longest_wait_ms(&plan->thresholds) + DOWN_SPARE_MS;
-    arguments->down =
-        text_phrase("%.15gs", (double)(ms > DOWN_DEFAULT_MS ? ms : DOWN_DEFAULT_MS) / 1e3);
-    plan->down = plan->down != NULL ? plan->down : arguments->down.text;
     return check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
            check_time("after", plan->after, error) &&
-           (plan->check_timeout == NULL || check_time("check-timeout", plan->check_timeout, error));
+           check_time("check-timeout", plan->check_timeout, error);
 }
 
 static bool read_arguments(int argc, char **argv, struct arguments *arguments, struct buf *error)
@@ -269,7 +249,7 @@ static bool read_arguments(int argc, char **argv, struct arguments *arguments, s
             return text_fail(error, "--only-table: expected " TABLE_NAME_EXPECTED);
     return read_outages(arguments) &&
            thresholds_read(arguments->thresholds, &plan->thresholds, error) &&
-           read_times(arguments, error);
+           check_times(plan, error);
 }
 
 /* ---- The settings of a running cluster ---- */
@@ -525,6 +505,7 @@ static enum outcome_exit play_all(struct arguments *arguments, const char *direc
         .settings = settings,
         .run_ns = drill_length_ns(&arguments->plan,
                                   outage_of(arguments->outages[arguments->outage_count - 1])),
+        .warning = arguments->warning,
         .directory = directory,
         .publish = arguments->publish,
         .quiet = arguments->quiet,
@@ -560,7 +541,14 @@ static enum outcome_exit play(struct arguments *arguments, struct scenario *scen
                               arguments->cluster.control != NULL))
         printf("rules, Regions and link delays are from %s\n",
                arguments->plan.file != NULL ? arguments->plan.file : "the running cluster");
-    return run_scenario(&run);
+    if (!arguments->quiet)
+        printf("the drill takes about %s\n",
+               series_length_text(drill_length_ns(&arguments->plan, outage_of(*arguments->outages)))
+                   .text);
+    enum outcome_exit exit = run_scenario(&run);
+    if (arguments->warning != NULL)
+        fprintf(stderr, "warning: %s\n", arguments->warning);
+    return exit;
 }
 
 static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
@@ -576,6 +564,7 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
     if (!publish_prepare(&arguments->publish) || !read_settings(arguments, &config, error) ||
         !apply_options(arguments, &config, error) || !find_lost(plan->region, &config, &lost))
         return refuse_with(REFUSAL_BAD_SETTING, error);
+    drill_fit_times(plan, &config.service.settings);
     plan->of_home = may_be_home(&config, lost);
     if (!plan->of_home && json_object_size(config.homes) > 0 &&
         config.service.settings.regions == 0) {
@@ -602,6 +591,8 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
     }
     if (!arguments->print) {
         note_short_after(plan, &config, lost);
+        drill_note_short_outage(plan, &config.service.settings);
+        arguments->warning = drill_routing_warning_new(plan, &config.service);
         return play(arguments, &scenario, buf_view(&written), error);
     }
     for (uint32_t i = 1; i < arguments->outage_count; i++) {
@@ -614,8 +605,7 @@ static enum outcome_exit drill(struct arguments *arguments, struct buf *error)
 
 int drill_command(int argc, char **argv)
 {
-    struct arguments arguments = {
-        .plan = {.before = "5s", .after = "15s", .program = json_array()}};
+    struct arguments arguments = {.plan = {.before = "5s", .program = json_array()}};
     struct buf error cleanup(buf_deinit) = {0};
     enum outcome_exit code = read_arguments(argc, argv, &arguments, &error)
                                  ? drill(&arguments, &error)
@@ -629,6 +619,7 @@ int drill_command(int argc, char **argv)
     json_decref(arguments.plan.only_tables);
     json_decref(arguments.services);
     free(arguments.routing);
+    free(arguments.warning);
     free(arguments.allowed_ports);
     sources_deinit(&arguments.sources);
     return (int)code;

@@ -38,7 +38,9 @@ struct drill_plan {
     bool of_home;                      /* a rule makes the Region a home */
     bool has_strong;                   /* a strong table must leave the Region */
     const char *check, *check_timeout; /* may be NULL */
-    const char *before, *down, *after;
+    bool files_have_routing;
+    const char *before, *down, *after; /* the last two may be NULL until drill_fit_times */
+    struct phrase default_down, default_after;
     uint64_t seed;
     struct thresholds thresholds;
     bool routed;
@@ -57,5 +59,13 @@ uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outag
 /* drill_tables.c fits the plan and the settings to the tables of the files. With `takes_regions`,
  * the cluster gets their Regions. False: it has printed a refusal. */
 bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config);
+
+/* drill_routing.c. The first sets the times that the user has not given. */
+void drill_fit_times(struct drill_plan *plan, const struct service_settings *service);
+/* Prints a note if the outage ends before the routing can have moved all users. */
+void drill_note_short_outage(const struct drill_plan *plan, const struct service_settings *service);
+/* Returns a warning if a threshold is judged under a routing that nobody chose; else NULL. */
+char *drill_routing_warning_new(const struct drill_plan *plan,
+                                const struct config_service *service);
 
 #endif

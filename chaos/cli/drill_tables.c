@@ -90,6 +90,7 @@ bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config
             terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
         return plan->outages == NULL;
     }
+    plan->files_have_routing = plans.has_routing;
     takes_regions &= plans.first != NULL;
     if (takes_regions && (plan->region == NULL || lost == REGION_ID_NONE))
         lost = plans.first->replicas[0].region;

@@ -3943,6 +3943,7 @@ components:
         conclusion: {type: string, description: "The drill's Result, or `warning` for a pass with a warning."}
         verdict: {type: string, description: The verdict in words.}
         rows: {type: array, items: {$ref: "#/components/schemas/ComparisonRow"}, description: The table.}
+        setup: {type: array, items: {type: string}, description: The first `setup` of a row that is not empty.}
         footnote: {type: string, description: The line below the table.}
         findings:
           type: array
@@ -3977,9 +3978,10 @@ components:
         exit_code: {type: integer, description: The run's exit code.}
         conclusion: {type: string, description: "The run's Result, or `warning` for a pass with a warning."}
         warnings: {type: array, items: {type: string}, description: "What was damaged, or was not tested."}
+        setup: {type: array, items: {type: string}, description: "What failed before the outage, and where the logs are."}
         reason: {type: string, description: Why it did not pass.}
         advice: {type: [string, "null"], description: What to do about that.}
-        output: {type: array, items: {type: string}, description: The last lines of the program or the check.}
+        output: {type: array, items: {type: string}, description: "The last lines of the program, an instance or the check."}
         command: {type: [string, "null"], description: The command that repeats this run.}
         runs:
           type: array

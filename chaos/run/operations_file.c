@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The file in which a program reports its users' operations. It is read when the run is over,
  * because parsing would delay the front door's requests, and because only then all steps of the
- * wall clock are known. Only a phase that waits for the first success reads it earlier. */
+ * wall clock are known. Only a run that waits for the first success reads it earlier. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -49,16 +49,22 @@ static bool feed(const char *path, off_t *offset, off_t len_max, struct operatio
     return size >= 0;
 }
 
-/* A line that cannot be read ends the wait too, so that the report soon names it. */
-bool operations_file_has_success(struct run *run, uint64_t since_ns)
+void operations_file_follow(struct run *run)
 {
     struct operations_file *file = &run->operations;
     if (file->path == NULL)
-        return false;
+        return;
     file->reader.log = &file->log;
     file->reader.clock = clock_of(run, UINT64_MAX);
     (void)feed(file->path, &file->offset, 8 * CHUNK_BYTES, &file->reader);
     file->log.count = 0;
+}
+
+/* A line that cannot be read ends the wait too, so that the report soon names it. */
+bool operations_file_has_success(struct run *run, uint64_t since_ns)
+{
+    const struct operations_file *file = &run->operations;
+    operations_file_follow(run);
     return file->reader.last_success_ns > since_ns || file->log.unread.count > 0;
 }
 

@@ -119,7 +119,8 @@ void progress_begin(struct run *run)
 
 static void tell_event(struct run *run, const struct evidence_event *event)
 {
-    if (bytes_starts_with(bytes_text(event->kind), bytes_literal(EVIDENCE_SANDBOX)))
+    if (bytes_starts_with(bytes_text(event->kind), bytes_literal(EVIDENCE_SANDBOX)) ||
+        bytes_starts_with(bytes_text(event->kind), bytes_literal(EVIDENCE_SETUP)))
         return; /* the report follows at once, with its notes on these */
     begin_line(run, event->at_ns);
     if (event->region < run->cluster.region_count)

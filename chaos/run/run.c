@@ -338,6 +338,9 @@ static void close_all(struct run *run)
     load_free(run->table_load);
     stacks_close(run->cluster.stacks);
     aws_close(&run->cluster);
+    if (run->door != NULL && door_handshake_failure(run->door) != NULL)
+        evidence_event(&run->evidence, run->ticked_ns, SCENARIO_REGION_NONE,
+                       EVIDENCE_HANDSHAKE_FAILED, "%s", door_handshake_failure(run->door));
     sandbox_report(run->cluster.sandbox, &run->evidence, run->ticked_ns);
     sandbox_close(run->cluster.sandbox);
     if (run->workload != NULL)
@@ -381,6 +384,7 @@ static void print_verdict(struct run *run, const struct buf *error)
         outcome->exit = OUTCOME_HARNESS;
     }
     step_print_failure(run);
+    setup_check_print_logs(run);
     program_conclude(run);
     fflush(stdout);
 }

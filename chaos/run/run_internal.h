@@ -105,7 +105,7 @@ struct operations_file {
     char *path;          /* absolute; NULL: there is no program */
     uint64_t stopped_ns; /* when the run stopped its load; 0: it has not */
     uint64_t exited_ns;  /* when the program was seen to end by itself; 0: it has not */
-    /* What has been read so far, only while a phase waits for the first success. */
+    /* What has been read so far, only while the run waits for a success. */
     struct operation_reader reader;
     struct operation_log log;
     off_t offset;
@@ -254,11 +254,22 @@ void program_conclude(const struct run *run);
 
 /* operations_file.c: of exec workloads; nothing of others. */
 bool operations_file_create(struct run *run, struct buf *error);
+/* Reads the lines that have come since the last call. */
+void operations_file_follow(struct run *run);
 /* Whether the program has reported a success that ended after this time. */
 bool operations_file_has_success(struct run *run, uint64_t since_ns);
 /* Reads the whole file into the evidence. Its operations replace those of the switch. */
 void operations_file_conclude(struct run *run);
 void operations_file_deinit(struct operations_file *file);
+
+/* setup_check.c: of drills; nothing of other runs. A wrong set-up aborts the run. */
+void setup_check_tick(struct run *run);
+/* Whether all operations or all calls have failed so far, so that the first phase must go on. */
+bool setup_check_awaits_success(const struct run *run);
+/* To be called when a fault is due. False: it must not begin. */
+bool setup_check_allows(struct run *run, const struct scenario_fault *fault);
+/* Prints the end of each log, if the run has stopped because nothing worked. */
+void setup_check_print_logs(const struct run *run);
 
 /* program_tables.c: of exec workloads only. `living`: bits of the data Regions that run. */
 /* Before the scans: notes the program's tables in the evidence. */

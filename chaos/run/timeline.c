@@ -38,7 +38,8 @@ static void observe_load(struct run *run, struct engine_load *ret)
         ret->writes_in[i] = traffic_acknowledged_in(traffic, i);
     ret->served = run->stage == STAGE_PHASES && engine_phase(engine)->until.served &&
                   (stacks_have_served(run->cluster.stacks, engine->phase_ns) ||
-                   operations_file_has_success(run, engine->phase_ns));
+                   operations_file_has_success(run, engine->phase_ns)) &&
+                  !setup_check_awaits_success(run);
     if (engine_awaits_homes(engine, run->loop.mono_ns))
         ret->homes_written =
             home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);
@@ -125,7 +126,8 @@ static void act(void *context, const struct engine_action *action)
     case ACTION_BEGIN_FAULT:
         if (action->fault->verb == VERB_HEAL_ALL)
             note_ttl_holds(run);
-        inject_begin(run->inject, action->fault);
+        if (setup_check_allows(run, action->fault))
+            inject_begin(run->inject, action->fault);
         break;
     case ACTION_HEAL:
         note_ttl_holds(run);
@@ -217,6 +219,7 @@ void timeline_tick(struct run *run)
     if (run->stage == STAGE_PHASES) {
         struct workload_load load;
         program_tick(run);
+        setup_check_tick(run);
         workload_load(run->workload, &load);
         load_tick(&run->load, load, inject_active(run->inject) == 0 && !run->engine.healing);
     }

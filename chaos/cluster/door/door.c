@@ -374,8 +374,20 @@ void door_resume(struct door *door)
 
 static void on_handshake_failed(void *context, const char *client, const char *reason)
 {
-    (void)context;
+    struct door *door = context;
     fprintf(stderr, "tidemark: no TLS with a client of the front door at %s: %s\n", client, reason);
+    if (*door->handshake_failure == 0)
+        snprintf(door->handshake_failure, sizeof(door->handshake_failure), "%s", reason);
+}
+
+const char *door_handshake_failure(const struct door *door)
+{
+    return *door->handshake_failure != 0 ? door->handshake_failure : NULL;
+}
+
+const struct attempts *door_attempts(const struct door *door)
+{
+    return &door->recorder.attempts;
 }
 
 struct door *door_open(struct cluster *cluster, const char *address, struct buf *error)

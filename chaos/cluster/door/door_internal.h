@@ -86,6 +86,7 @@ struct door {
     struct door_route route;
     struct door_recorder recorder;
     struct server *server;
+    char handshake_failure[160]; /* the first; empty: there was none */
     struct list calls;
     struct backlog backlog;  /* requests that came during a reset */
     struct faults *blocks;   /* by the index of the Region */

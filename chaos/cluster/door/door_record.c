@@ -153,6 +153,13 @@ static void end_row(struct journal_row *row, const struct http_request *request,
         row->outcome = head->outcome == OP_OUTCOME_NOT_DONE ? JOURNAL_NOT_DONE : JOURNAL_UNKNOWN;
 }
 
+/* A failed condition has a 4xx too, but it is done. A request without a response shows nothing. */
+static void count_attempt(struct door_recorder *recorder, const struct journal_row *row)
+{
+    if (row->outcome == JOURNAL_DONE || row->status / 100 == 4)
+        attempts_add(&recorder->attempts, row->outcome == JOURNAL_DONE, row->end_ns);
+}
+
 /* Counting a failure reads the request. The journal then gets the same outline. */
 static void count_row(struct door_recorder *recorder, struct door_record *record,
                       const struct http_request *request, struct bytes answer, struct bytes tail)
@@ -164,6 +171,7 @@ static void count_row(struct door_recorder *recorder, struct door_record *record
         body = outline_make(journal_row_called(&record->row), body, &record->outline);
         record->outline.len = body.len > 0 ? record->outline.len : 0;
     }
+    count_attempt(recorder, &record->row);
     door_count(&recorder->counter,
                &(struct door_seen){&record->row, record->region_index, body, answer, tail});
     record->to_count = false;
@@ -306,6 +314,7 @@ void door_record_refusal(struct door_recorder *recorder, const struct exchange *
     tail_encode(&tail, &encoded);
     record.row.status = (uint16_t)api_error_status(error);
     end_row(&record.row, request, &tail.head);
+    count_attempt(recorder, &record.row);
     write_row(recorder, &record.row, request, &tail.head, buf_view(&encoded), &record.outline);
     buf_deinit(&record.outline);
 }

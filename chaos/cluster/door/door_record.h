@@ -8,6 +8,7 @@
  * The table loader's rows are marked, and are not counted. */
 
 #include "chaos/cluster/traffic.h"
+#include "chaos/verdict/history/attempts.h"
 #include "chaos/verdict/journal/meaning.h"
 #include "chaos/verdict/journal/row.h"
 #include "chaos/verdict/journal/writer.h"
@@ -37,6 +38,7 @@ struct door_recorder {
     uint64_t sample_ns;            /* from then on the next sample may be asked for */
     uint64_t endpoints_used;       /* bits: the Regions whose endpoints have had a request */
     struct door_counter counter;
+    struct attempts attempts; /* of the requests that were done, or refused with a 4xx */
     const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
     bool expects_guests;     /* see door_guest.h */
     struct meanings meanings;

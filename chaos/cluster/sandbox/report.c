@@ -20,6 +20,11 @@ static void add_calls(const struct sandbox *sandbox, uint8_t from, struct eviden
     }
 }
 
+bool sandbox_has_unknown_names(const struct sandbox *sandbox)
+{
+    return sandbox != NULL && json_object_size(sandbox->unknown_names) > 0;
+}
+
 void sandbox_report(const struct sandbox *sandbox, struct evidence *evidence, uint64_t at_ns)
 {
     if (sandbox == NULL)

@@ -32,6 +32,8 @@ void sandbox_end_forward(struct sandbox *sandbox, const struct address *address)
 /* Forwards the switch, if the cluster has a service. */
 bool sandbox_forward_switch(struct sandbox *sandbox, struct buf *error);
 
+/* Whether a program has looked up a name that the sandbox lacks. */
+bool sandbox_has_unknown_names(const struct sandbox *sandbox);
 /* Adds the evidence from which a report makes its notes on the sandbox. */
 void sandbox_report(const struct sandbox *sandbox, struct evidence *evidence, uint64_t at_ns);
 

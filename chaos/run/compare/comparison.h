@@ -29,6 +29,16 @@ json_t *row_read(const char *folder, const struct row_outage *outage, json_t *se
 json_t *row_without_run(const struct row_outage *outage, const char *log);
 bool row_is_worse(const json_t *row, const json_t *other);
 
+/* ---- row_evidence.c. Each returns a new array of texts ---- */
+
+/* `output` may be NULL. */
+json_t *row_split_lines(const char *output);
+json_t *row_last_lines(const char *path);
+/* The ends of the logs that may explain a crash, or a run that ended before its outage. */
+json_t *row_output(const struct outcome *outcome, const char *folder);
+/* What failed before the outage, and the paths of the logs. It is empty if nothing did. */
+json_t *row_setup(const struct outcome *outcome, const char *folder);
+
 /* ---- compare.c ---- */
 
 /* Compares the folders of runs and drills. NULL: `error` says why. */
@@ -39,8 +49,9 @@ json_t *compare_folders(const char *const *folders, uint32_t count, const char *
 
 /* Adds a remark if some failover time is only an estimate. */
 void comparison_mark_estimates(const json_t *rows, json_t **remarks);
-/* Adds the verdict, the findings and the remarks to a comparison with `rows` and `settings`. */
-enum outcome_exit comparison_conclude(json_t *comparison, bool interrupted);
+/* Adds the verdict, the findings and the remarks to a comparison with `rows` and `settings`.
+ * `warning` is of the whole drill, or NULL. */
+enum outcome_exit comparison_conclude(json_t *comparison, bool interrupted, const char *warning);
 
 /* ---- forms.c and page.c. Links to the runs start at the folder `base` ---- */
 
@@ -59,6 +70,9 @@ const char *comparison_cell(const json_t *row, const struct comparison_column *c
 struct overview_verdict comparison_banner(const json_t *judged);
 /* Appends the relative URL of the page of the row's run. False: it has none. */
 bool comparison_link(const json_t *row, const char *base, struct buf *to);
+
+/* Returns the member `setup` as lines of overview_add, or NULL. */
+json_t *comparison_setup_new(const json_t *comparison);
 
 void comparison_print(json_t *comparison, bool as_json);
 typedef void comparison_form(json_t *comparison, const char *base, struct buf *to);

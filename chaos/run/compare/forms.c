@@ -60,6 +60,14 @@ bool comparison_link(const json_t *row, const char *base, struct buf *to)
     return path != NULL;
 }
 
+json_t *comparison_setup_new(const json_t *comparison)
+{
+    json_t *lines = NULL;
+    json_each(line, json_object_get(comparison, "setup"))
+        overview_add(&lines, "warning", "Set-up", json_string_value(line));
+    return lines;
+}
+
 /* ---- A terminal ---- */
 
 /* A row that is NULL stands for the headings. */
@@ -116,7 +124,11 @@ void comparison_print(json_t *comparison, bool as_json)
         fputs(buf_text(&text), stdout);
         return;
     }
-    printf("%s\n\n", json_get_text(comparison, "title"));
+    json_t *setup cleanup(json_decrefp) = comparison_setup_new(comparison);
+    puts(json_get_text(comparison, "title"));
+    if (setup != NULL)
+        print_lines(setup);
+    putchar('\n');
     print_row(rows, NULL);
     json_each(row, rows)
         print_row(rows, row);
@@ -157,6 +169,9 @@ void comparison_markdown(json_t *comparison, const char *base, struct buf *to)
     put_member("## ", comparison, "title", "\n", to);
     put_member(text_phrase("\n**%s**: ", comparison_banner(comparison).word).text, comparison,
                "verdict", "\n", to);
+    json_each(line, json_object_get(comparison, "setup"))
+        overview_markdown_text(line_at == 0 ? "\n- **Set-up**: " : "- **Set-up**: ",
+                               bytes_text(json_string_value(line)), "\n", to);
     put_row(rows, NULL, base, to);
     comparison_each_column(column, rows)
         buf_append_text(to, column == columns ? "\n|---|" : "---|");
@@ -188,6 +203,8 @@ static void add_case(struct junit *junit, const json_t *rows, const json_t *row)
                                                 [OUTCOME_SLOW] = JUNIT_FAILURE};
     struct buf details cleanup(buf_deinit) = {0};
     uint64_t ms = (uint64_t)(json_get_number(row, "seconds") * 1e3);
+    json_each(line, json_object_get(row, "setup"))
+        buf_printf(&details, "Set-up: %s\n", json_string_value(line));
     json_each(line, json_object_get(row, "output"))
         buf_printf(&details, "| %s\n", json_string_value(line));
     comparison_each_column(column, rows)

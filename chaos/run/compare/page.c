@@ -94,6 +94,8 @@ void comparison_page(json_t *comparison, const char *base, struct buf *to)
             &page,
             "<p class=\"verdict %s\" role=\"status\"><strong>%s</strong> <span>%s</span></p>\n",
             banner.tone, banner.word, json_get_text(comparison, "verdict"));
+    json_t *setup cleanup(json_decrefp) = comparison_setup_new(comparison);
+    page_lines(&page, "setup", setup);
     put_table(&page, "Outages", rows, base);
     page_put(&page,
              "<p class=\"muted legend\">Failover: the time until the users' operations worked "

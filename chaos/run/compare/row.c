@@ -7,7 +7,6 @@
 #include <ctype.h>
 
 #include "chaos/base/os/option.h"
-#include "chaos/base/os/program_output.h"
 #include "chaos/base/text/document.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
@@ -17,8 +16,6 @@
 #include "chaos/verdict/report/report.h"
 #include "chaos/verdict/report/summary.h"
 #include "conflict/base/alloc.h"
-
-enum { LINE_BYTES_MAX = 300 };
 
 static const json_t *find_note(const struct outcome *outcome, const char *code)
 {
@@ -87,25 +84,6 @@ static void add_latency(const struct outcome *outcome, enum scenario_metric metr
 }
 
 /* ---- The reason ---- */
-
-static json_t *split_lines(const char *output)
-{
-    json_t *lines = json_array();
-    for (size_t len; output != NULL && *output != 0; output += len + (output[len] != 0)) {
-        struct buf line cleanup(buf_deinit) = {0};
-        text_line(bytes_make(output, len = strcspn(output, "\n")), LINE_BYTES_MAX, &line);
-        if (line.len > 0)
-            json_array_append_new(lines, json_string(buf_text(&line)));
-    }
-    return lines;
-}
-
-static json_t *last_lines_of(const char *path)
-{
-    struct buf output cleanup(buf_deinit) = {0};
-    program_output_end(path, 0, &output);
-    return split_lines(buf_text(&output));
-}
 
 struct reason {
     struct buf text;
@@ -256,7 +234,8 @@ static void find_reason(const struct outcome *outcome, const struct row_outage *
                         struct reason *ret)
 {
     json_t *verdict cleanup(json_decrefp) = note_select(outcome->notes, "part", "verdict");
-    add_note(ret, outcome->exit == OUTCOME_HARNESS || outcome->evidence->crashed_ns != 0
+    add_note(ret, outcome->exit == OUTCOME_HARNESS || outcome->evidence->crashed_ns != 0 ||
+                          find_note(outcome, "instance_crashed") != NULL
                       ? json_array_get(verdict, 0)
                       : find_note(outcome, "phase_timed_out"));
     if (ret->text.len > 0)
@@ -360,12 +339,12 @@ static void add_verdict(const struct outcome *outcome, const struct row_outage *
     const struct evidence *evidence = outcome->evidence;
     struct reason reason = {0};
     struct buf command cleanup(buf_deinit) = {0};
-    char *log cleanup(text_release) = text_new("%s/exec.log", folder);
     const struct outcome_check *own = measure_check(outcome, CHECKER_USER);
     facts_command(outcome, &command);
     note_set_text(row, "command", buf_text(&command));
     json_object_set_new(row, "began", json_boolean(evidence->fault_count > 0));
     json_object_set_new(row, "warnings", warnings_of(outcome, outage));
+    json_object_set_new(row, "setup", row_setup(outcome, folder));
     set_result(row, outcome->exit);
     if (outcome->exit == OUTCOME_PASS)
         return;
@@ -375,9 +354,8 @@ static void add_verdict(const struct outcome *outcome, const struct row_outage *
         sentence_of(reason.text.len > 0 ? buf_text(&reason.text) : outcome->verdict));
     if (reason.advice != NULL)
         note_set_text(row, "advice", reason.advice);
-    json_t *output =
-        evidence->crashed_ns != 0 || evidence->fault_count == 0 ? last_lines_of(log) : json_array();
-    json_t *of_check cleanup(json_decrefp) = split_lines(evidence->user_check.output);
+    json_t *output = row_output(outcome, folder);
+    json_t *of_check cleanup(json_decrefp) = row_split_lines(evidence->user_check.output);
     if (own != NULL && own->verdict.kind != VERDICT_OK && evidence->fault_count > 0)
         json_array_extend(output, of_check);
     json_object_set_new(row, "output", output);
@@ -482,7 +460,7 @@ json_t *row_without_run(const struct row_outage *outage, const char *log)
     if (log != NULL)
         json_object_update_new(row, json_pack("{ss,so}", "reason",
                                               "The run ended without a whole report.", "output",
-                                              last_lines_of(log)));
+                                              row_last_lines(log)));
     else
         note_set_text(json_object_get(row, "cells"), "result", "not run");
     return row;

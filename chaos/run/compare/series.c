@@ -55,6 +55,12 @@ struct series {
 
 /* ---- Progress ---- */
 
+struct phrase series_length_text(uint64_t ns)
+{
+    double seconds = (double)ns / 1e9;
+    return seconds < 300 ? text_phrase("%.0f s", seconds) : text_phrase("%.0f min", seconds / 60);
+}
+
 static void tell(const struct series *series, const char *subject, const char *text)
 {
     if (!series->options->quiet)
@@ -177,9 +183,9 @@ static void run_jobs(struct series *series)
     check(uv_timer_init(&series->loop.uv, &series->timer) == 0);
     uv_timer_start(&series->timer, on_timer, PROGRESS_MS, PROGRESS_MS);
     if (!options->quiet)
-        fprintf(stderr, "%s, %u at a time (--jobs): about %.0f s\n",
+        fprintf(stderr, "%s, %u at a time (--jobs): about %s\n",
                 text_counted(series->count, "run").text, rounds > 1 ? options->jobs : series->count,
-                (double)options->run_ns / 1e9 * rounds);
+                series_length_text(options->run_ns * rounds).text);
     start_jobs(series);
     if (series->running > 0)
         loop_run(&series->loop);
@@ -231,8 +237,8 @@ static enum outcome_exit report(const struct series *series)
                   options->settings, "rows", rows);
     for (uint32_t i = 0; i < options->outage_count; i++)
         json_array_append_new(rows, row_of(series, i));
-    enum outcome_exit exit =
-        comparison_conclude(comparison, series->interrupted || series->error->len > 0);
+    enum outcome_exit exit = comparison_conclude(
+        comparison, series->interrupted || series->error->len > 0, options->warning);
     bool written = comparison_publish(comparison, &options->publish);
     for (size_t i = 0; i < array_len(files); i++) {
         char *path cleanup(text_release) = text_new("%s/%s", options->directory, files[i].name);

@@ -18,13 +18,16 @@ struct series_options {
     void (*write_scenario)(void *context, const struct row_outage *outage, uint64_t seed,
                            struct buf *to);
     void *context;
-    json_t *settings; /* the drill's options as texts, with `lose`, `for` and `thresholds` */
-    uint64_t run_ns;  /* about how long one run takes */
+    json_t *settings;    /* the drill's options as texts, with `lose`, `for` and `thresholds` */
+    uint64_t run_ns;     /* about how long one run takes */
+    const char *warning; /* for the summary; may be NULL */
     const char *directory;
     struct publish publish;
     bool quiet, json;
 };
 
+/* Returns a length as progress shows it, such as "40 s" or "6 min". */
+struct phrase series_length_text(uint64_t ns);
 enum outcome_exit series_run(const struct series_options *options, struct buf *error);
 
 #endif

@@ -70,7 +70,19 @@ void comparison_mark_estimates(const json_t *rows, json_t **remarks)
     }
 }
 
-static void add_remarks(json_t *comparison)
+/* All runs have the same set-up, so the first that has seen a fault in it speaks for all. */
+static void add_setup(json_t *comparison)
+{
+    json_each(row, json_object_get(comparison, "rows")) {
+        json_t *lines = json_object_get(row, "setup");
+        if (json_array_size(lines) > 0) {
+            json_object_set(comparison, "setup", lines);
+            return;
+        }
+    }
+}
+
+static void add_remarks(json_t *comparison, const char *own_warning)
 {
     json_t *remarks = NULL, *warned cleanup(json_decrefp) = json_object();
     const json_t *settings = json_object_get(comparison, "settings");
@@ -91,6 +103,8 @@ static void add_remarks(json_t *comparison)
                                   : "None. Add your objectives, such as --failover 5s --rpo 2s.");
     overview_add(&remarks, "plain", "Assumed", setup);
     comparison_mark_estimates(json_object_get(comparison, "rows"), &remarks);
+    if (own_warning != NULL)
+        overview_add(&remarks, "warning", "Warning", own_warning);
     json_each_member(warning, names, warned) {
         char *text cleanup(text_release) = text_new("%s: %s", json_string_value(names), warning);
         overview_add(&remarks, "warning", "Warning", text);
@@ -98,7 +112,7 @@ static void add_remarks(json_t *comparison)
     json_object_set_new(comparison, "remarks", remarks);
 }
 
-enum outcome_exit comparison_conclude(json_t *comparison, bool interrupted)
+enum outcome_exit comparison_conclude(json_t *comparison, bool interrupted, const char *warning)
 {
     const json_t *rows = json_object_get(comparison, "rows");
     struct buf verdict cleanup(buf_deinit) = {0};
@@ -122,6 +136,7 @@ enum outcome_exit comparison_conclude(json_t *comparison, bool interrupted)
         comparison, json_pack("{si,ss,ss+,so}", "exit_code", (int)exit, "conclusion",
                               exit == OUTCOME_PASS && warned > 0 ? "warning" : facts_exit(exit),
                               "verdict", buf_text(&verdict), ".", "findings", findings));
-    add_remarks(comparison);
+    add_setup(comparison);
+    add_remarks(comparison, warning);
     return exit;
 }

@@ -252,6 +252,13 @@ static void note_departure(const struct request *request, struct quality_context
                                row->outcome == JOURNAL_NOT_DONE || row->dropped};
 }
 
+static void note_unfound(struct journal_tally *tally, const struct body_targets *targets)
+{
+    if (*tally->unfound_table == 0 && targets->count == 1 && targets->at->table.len > 0)
+        snprintf(tally->unfound_table, sizeof(tally->unfound_table), "%.*s",
+                 (int)targets->at->table.len, (const char *)targets->at->table.at);
+}
+
 static void add_request(struct request *request, const struct body_targets *targets)
 {
     const struct journal_row *row = request->row;
@@ -262,6 +269,8 @@ static void add_request(struct request *request, const struct body_targets *targ
     if (quality.grade == QUALITY_NEITHER && row->outcome == JOURNAL_NOT_DONE) {
         if (!row->loader && !is_left_out(request, targets))
             journal_tally_mistake(builder->tally, row, request->tail);
+        if (!row->loader && request->tail->head.error == API_RESOURCE_NOT_FOUND)
+            note_unfound(builder->tally, targets);
         /* It may be the last try of a write that has failed. */
         if (row->loader || !request->writes || !builder->has_failed_write ||
             !context.table_was_there)

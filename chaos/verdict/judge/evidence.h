@@ -94,6 +94,14 @@ struct evidence_event {
 #define EVIDENCE_LOOKUP_FAILED EVIDENCE_SANDBOX "-lookup-failed"
 #define EVIDENCE_OUTSIDE_SANDBOX EVIDENCE_SANDBOX "-outside"
 
+/* Why a drill has stopped before its outage, and a note of the load of its tables. */
+#define EVIDENCE_SETUP "setup"
+#define EVIDENCE_SETUP_OPERATIONS EVIDENCE_SETUP "-operations"
+#define EVIDENCE_SETUP_CALLS EVIDENCE_SETUP "-calls"
+#define EVIDENCE_SETUP_REPLICAS EVIDENCE_SETUP "-replicas"
+#define EVIDENCE_SETUP_TABLE_NOTE EVIDENCE_SETUP "-table-note"
+#define EVIDENCE_HANDSHAKE_FAILED "tls-failed" /* its text is the first reason */
+
 /* The calls of one instance in a sandbox to DynamoDB in one Region. */
 struct evidence_calls {
     uint8_t from, to;

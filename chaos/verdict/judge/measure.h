@@ -103,6 +103,8 @@ void measure_service(struct outcome *outcome);
 bool measure_may_hurt(const struct evidence_fault *fault);
 /* Whether the fault keeps its Region from answering clients. */
 bool measure_stops_region(const struct evidence_fault *fault);
+/* Finds the first instance that did not start, or ended by itself while its Region had no fault. */
+const struct user_row *measure_find_instance_crash(const struct outcome *outcome);
 /* Whether a replica was forced out of its global table. Nothing compares it with the others. */
 bool measure_has_forced_split(const struct outcome *outcome);
 /* Whether the gaps leave anything to say about waits. */

@@ -149,13 +149,37 @@ struct range measure_of_failed_over(const struct outcome *outcome,
                : range_unknown(RANGE_OUTAGE);
 }
 
+static bool is_under_fault(const struct evidence *evidence, const struct user_row *row)
+{
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if (measure_may_hurt(fault) && fault->regions >> row->region & 1 &&
+            fault->from_ns <= row->to_ns && (fault->to_ns == 0 || row->to_ns < fault->to_ns))
+            return true;
+    }
+    return false;
+}
+
+/* A run without operations is of an earlier release, and keeps its verdict. */
+const struct user_row *measure_find_instance_crash(const struct outcome *outcome)
+{
+    unsigned down = 0;
+    user_log_each(row, &outcome->user_log) {
+        user_row_track(row, USER_DOWN, &down);
+        if (row->kind == USER_CRASHED && outcome_has_operations(outcome) &&
+            (down >> row->region & 1 || !is_under_fault(outcome->evidence, row)))
+            return row;
+    }
+    return NULL;
+}
+
 /* Asks for no try during a stop, because a try that fails to connect is not in the journal. */
 struct range measure_of_survived(const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
     uint64_t from_ns = UINT64_MAX, to_ns = 0, first_ns = UINT64_MAX, last_good_ns = 0;
     bool stopped = false;
-    if (evidence->crashed_ns != 0)
+    if (evidence->crashed_ns != 0 || measure_find_instance_crash(outcome) != NULL)
         return range_exact(0);
     for (uint32_t i = 0; i < evidence->fault_count; i++) {
         const struct evidence_fault *fault = &evidence->faults[i];

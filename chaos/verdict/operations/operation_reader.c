@@ -120,6 +120,8 @@ static const char *add(struct operation_reader *reader, struct operation operati
             operation_make(OPERATION_UNFINISHED, operation.start_ns, stopped_ns, operation.name);
     if (operation.outcome == OPERATION_OK)
         numbers_raise(&reader->last_success_ns, operation.end_ns);
+    if (operation.outcome != OPERATION_UNFINISHED)
+        attempts_add(&reader->attempts, operation.outcome == OPERATION_OK, operation.end_ns);
     return operation_log_add(reader->log, operation) ? NULL : too_many;
 }
 

@@ -6,6 +6,7 @@
  * each operation with its end. docs/reference/operations.md has the format. A line that cannot be
  * read is counted in the log, because the failure that matters may be in it. */
 
+#include "chaos/verdict/history/attempts.h"
 #include "chaos/verdict/history/incident.h"
 #include "chaos/verdict/operations/flat_json.h"
 #include "chaos/verdict/operations/operation_log.h"
@@ -25,6 +26,7 @@ struct operation_reader {
     struct operation_log *log;
     struct operation_clock clock;
     uint64_t last_success_ns; /* its end; 0: there is none */
+    struct attempts attempts;
 
     struct buf partial; /* the line that has no newline yet */
     bool skipping;      /* the rest of a line that is too long */

@@ -112,6 +112,9 @@ NOTE(REFUSAL_UNTESTED, CAVEAT, "Untested", "While {region} refused connections, 
      "let the fault last longer.")
 NOTE(STOP_UNTRIED, CAVEAT, "Untested", "No request was sent during {verb}< in {regions}>.",
      "Keep the program sending requests during the fault, or let the fault last longer.")
+NOTE(FAILOVER_TO_NO_REPLICA, CAVEAT, "Untested", "During the outage of {region}, writes went to "
+     "table {table} in {other}, which is no replica and has none of that Region's items.",
+     "Make it one global table with a replica in each Region.")
 NOTE(FAILBACK_UNSEEN, CAVEAT, "Untested", "After {home} was back, the writes of table {table} were "
      "not seen to return there.", "Let the program write until the Region takes writes again and "
      "the settle time is over. To require a failback, expect `routed`.")
@@ -149,6 +152,8 @@ NOTE(UNKNOWN_REGIONS, CAVEAT, "Refused",
 NOTE(UNKNOWN_SERVICES, WARNING, "Refused",
      "{count} call[ was|s were] to a service that Tidemark lacks<: {names,}>.",
      "Give that service its own endpoint.")
+NOTE(HANDSHAKE_FAILED, WARNING, "Refused", "A client's TLS handshake with the front door failed: "
+     "{reason}.", "Let the client trust the certificate in $AWS_CA_BUNDLE.")
 NOTE(REFUSED_STATEMENTS, FIGURE, "Refused",
      "At least {count} statement[|s] of batches<, first on table {table}>.")
 NOTE(IGNORED_HEADER, FIGURE, "Ignored", "{count} request[|s] had a bad header {header}.",
@@ -196,6 +201,13 @@ NOTE(OPERATION_NAME, FIGURE, "Operations", "{name}: {count} in all,< {failed} fa
      "{longest_wait}<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
 NOTE(FAILED_BEFORE, WARNING, "Operations", "{count} operation[|s] failed before the first fault, "
      "which the failover time leaves out.")
+NOTE(EARLY_FAILURES, WARNING, "Set-up",
+     "Before the outage, {count} of {total} operation[|s] {name} did not succeed<: {errors,}>.")
+NOTE(TABLE_NOT_FOUND, WARNING, "Set-up", "A request named the table {table}, which its Region does "
+     "not have.< The cluster has {tables}.>", "Give your code the name that the table has here.")
+NOTE(TABLE_UNUSED, WARNING, "Set-up", "--only-table or --judge names the table {table}, but no "
+     "request used it.< The cluster has {tables}.>", "Check its name.")
+NOTE(TABLES_NOTE, WARNING, "Set-up", "{note}")
 NOTE(FEW_OPERATIONS, CAVEAT, "Operations", "An outage had only {count} operation[|s], so luck may "
      "look like a recovery.", "Raise the load to at least 100 operations in each outage.")
 NOTE(OPERATIONS_CONTRADICTED, CAVEAT, "Operations", "{count} write[|s] failed during operations "
@@ -241,6 +253,8 @@ NOTE(CHECKS_FAILED, FIGURE, "Routing", "{count} health check[|s] of {region} fai
 NOTE(ROUTE_OFF, FIGURE, "Routing", "{region} was switched off: {effect}.")
 NOTE(FALSE_GREEN, WARNING, "Health", "{percent} % of the DynamoDB requests of {region} failed, yet "
      "its check stayed green for {duration}.")
+NOTE(INSTANCE_NOT_BACK, CAVEAT, "Service", "The instance in {region} had not started again "
+     "{duration} after the outage.", "Read service-{region}.log, or raise --after.")
 NOTE(SERVICE_CRASHED, WARNING, "Service", "The instance in {region} crashed, last at {moment}.")
 
 /* ---- Missing writes ---- */
@@ -607,6 +621,12 @@ NOTE(CHECK_UNKNOWN, VERDICT, "", "{check}: {finding}", "<Raise `budgets.checker_
      "more keys.{-search}><Read the page's checks.{-other}>")
 NOTE(INCOMPLETE, VERDICT, "", "the exact number of missing writes is not known")
 NOTE(RUN_FAILED, VERDICT, "", "{why}")
+NOTE(NO_OPERATION_WORKS, VERDICT, "", "{why}",
+     "Fix the set-up first: the lines under \"Set-up\" and the logs show what failed.")
+NOTE(NO_CALL_WORKS, VERDICT, "", "{why}",
+     "Fix the set-up first: check the names of the tables, and the Regions of your clients.")
+NOTE(NO_REPLICA, VERDICT, "", "{why}", "Declare a global table with a replica in each Region. "
+     "Tables of the same name in two stacks do not replicate.")
 NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be injected<: {evidence}>")
 NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")
 NOTE(STOPPED, VERDICT, "", "stopped early: {why}")
@@ -616,6 +636,8 @@ NOTE(PHASE_TIMED_OUT, VERDICT, "", "{-phase}<phase {phase} ended{-scripted}><the
 NOTE(PROGRAM_CRASHED, VERDICT, "",
      "the program crashed with exit code {exit_code}<, after the outage{-healed}>",
      "Handle the error that ends its output (exec.log), and retry in another Region.")
+NOTE(INSTANCE_CRASHED, VERDICT, "", "the instance in {region} ended by itself or did not start, at "
+     "{moment}, outside its Region's outage", "Fix the error at the end of service-{region}.log.")
 NOTE(PROGRAM_CUT_OFF, VERDICT, "",
      "the program still ran when the phases were over, so Tidemark ended it",
      "Give the last phase a longer `for`.")
@@ -636,6 +658,7 @@ PHRASE(AWAITED_WRITES, "{count} acknowledged write[|s]")
 PHRASE(AWAITED_USER, "a good response to a user of the service")
 PHRASE(AWAITED_HOME, "a write of an item whose home is")
 PHRASE(AWAITED_REPLICAS, "the replicas to agree")
+PHRASE(ERROR_COUNT, "{count} with {error}")
 PHRASE(AT_LEAST, "at least")
 PHRASE(AT_MOST, "at most")
 PHRASE(ITEM, "{key} of table {table}< (and {more} more item[|s])>")

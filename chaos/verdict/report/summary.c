@@ -111,6 +111,8 @@ void report_summarize(struct outcome *outcome)
     summary_waits(&summary, struck);
     summary_untested(&summary);
     summary_leader_gaps(&summary);
+    summary.topic = "setup";
+    summary_setup(&summary);
     summary.topic = "users";
     summary_users(&summary);
     summary.topic = "operations";

@@ -47,6 +47,9 @@ void summary_untested(struct summary *summary);
 void summary_leader_gaps(struct summary *summary);
 void summary_requests(struct summary *summary);
 void summary_sandbox(struct summary *summary);
+void summary_setup(struct summary *summary);
+/* Adds why a drill's check of its set-up has stopped the run. NULL: it has not. */
+json_t *summary_setup_failure(struct summary *summary);
 void summary_users(struct summary *summary);
 void summary_accounting(struct summary *summary);
 void summary_risk(struct summary *summary);

@@ -110,7 +110,8 @@ static void add_refusals(struct summary *summary)
     const struct journal_tally *tally = &evidence->tally;
     bool lost = false, named = outcome->versions != NULL && tally->refused_statements > 0 &&
                                tally->refused_table != HISTORY_TABLE_NONE;
-    bool told = tally->promised == 0 && strcmp(tally->refusal, tally->mistake) == 0; /* a doubt */
+    bool told = tally->promised == 0 && evidence->harness == NULL &&
+                strcmp(tally->refusal, tally->mistake) == 0; /* by a doubt */
     for (uint32_t i = 0; i < evidence->table_count; i++)
         lost |= evidence_table_is_lost(&evidence->tables[i]);
     note_add(summary, NOTE_MISTAKES, tally->mistakes, tally->denied,
@@ -119,6 +120,7 @@ static void add_refusals(struct summary *summary)
              list_names(&tally->unknown_regions));
     note_add(summary, NOTE_UNKNOWN_SERVICES, tally->unknown_services.requests,
              list_names(&tally->unknown_services));
+    summary_events(summary, EVIDENCE_HANDSHAKE_FAILED, NOTE_HANDSHAKE_FAILED);
     note_add(summary, NOTE_REFUSED_STATEMENTS, tally->refused_statements,
              named ? outcome->versions->names[tally->refused_table].text : NULL);
     for (enum journal_work_header header = 0; header < WORK_HEADER_COUNT; header++)

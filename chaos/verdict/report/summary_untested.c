@@ -7,6 +7,7 @@
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/judge/untested.h"
 #include "chaos/verdict/report/summary.h"
+#include "conflict/base/array.h"
 
 static bool has_met_threshold(const struct outcome *outcome, enum scenario_metric metric)
 {
@@ -51,6 +52,44 @@ static void add_stall(struct summary *summary)
         note_add(summary, NOTE_STOOD_STILL, note_duration(total_ns));
 }
 
+static bool lacks_replica(const struct evidence *evidence, const char *id, uint8_t region)
+{
+    for (uint32_t i = 0; i < evidence->table_count; i++)
+        if (strcmp(evidence->tables[i].id, id) == 0)
+            return evidence->tables[i].fate == EVIDENCE_TABLE_KEPT &&
+                   !(evidence->tables[i].regions >> region & 1);
+    return false;
+}
+
+/* Warns of the first write that this stop has moved to a table without a replica in its Region. A
+ * table whose name only other Regions wrote before is theirs alone, and no part of the failover. */
+static void add_foreign_table(struct summary *summary, const struct evidence_fault *stop)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct versions *versions = outcome->versions;
+    const uint8_t lost = (uint8_t)__builtin_ctzll(stop->regions);
+    uint64_t *writers cleanup(array_free) = xcalloc(versions->name_count, sizeof(*writers));
+    bool *seen cleanup(array_free) = xcalloc(versions->table_count, sizeof(*seen));
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (!failover_is_write(op) || op->outcome != HISTORY_OK || op->key == HISTORY_KEY_NONE)
+            continue;
+        uint32_t table = versions->items[op->key].table;
+        if (op->invoke_ns < stop->from_ns)
+            writers[op->table] |= UINT64_C(1) << op->region;
+        if (op->invoke_ns < stop->from_ns || (stop->to_ns != 0 && op->invoke_ns > stop->to_ns) ||
+            op->region == lost || seen[table])
+            continue;
+        seen[table] = true;
+        if ((writers[op->table] == 0 || writers[op->table] >> lost & 1) &&
+            lacks_replica(outcome->evidence, versions->tables[table].id, lost)) {
+            note_add(summary, NOTE_FAILOVER_TO_NO_REPLICA, facts_region(outcome, lost),
+                     versions->names[op->table].text, facts_region(outcome, op->region));
+            return;
+        }
+    }
+}
+
 /* Warns of what a drill's own thresholds let pass. A program has no strays if it stops writing, or
  * if the run ends within the settle time. */
 static void add_drill_warnings(struct summary *summary)
@@ -64,6 +103,13 @@ static void add_drill_warnings(struct summary *summary)
                  measure_find_table(outcome, excused.at[i])->written ? NULL : excused.at[i]);
     if (!has_met_threshold(outcome, METRIC_FAILED_OVER))
         return;
+    for (uint32_t i = 0; i < outcome->evidence->fault_count && outcome->versions != NULL; i++) {
+        const struct evidence_fault *fault = &outcome->evidence->faults[i];
+        if (measure_stops_region(fault) && fault->regions != 0) {
+            add_foreign_table(summary, fault);
+            break;
+        }
+    }
     note_add(summary, NOTE_FAILED_OVER_IN_PART,
              excused.count == 0 && !outcome_has_operations(outcome) &&
                  outcome->failover.time.least.ended_by_repair &&

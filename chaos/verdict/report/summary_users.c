@@ -4,8 +4,11 @@
 
 #include "chaos/verdict/report/summary.h"
 
+#include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/lost.h"
+
+#define USUAL_START_NS UINT64_C(5000000000) /* a shorter wait for an instance shows nothing */
 
 /* The evidence of the failover time. */
 static void add_cause(struct summary *summary, const struct user_period *period)
@@ -133,6 +136,25 @@ static void add_region(struct summary *summary, uint8_t region)
         note_add(summary, NOTE_SERVICE_CRASHED, name, summary_moment(outcome, crash->to_ns).text);
 }
 
+/* Warns of an instance that was still starting at the end of a drill. */
+static void add_unfinished_start(struct summary *summary, uint8_t region)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct evidence *evidence = outcome->evidence;
+    uint64_t healed_ns = 0;
+    unsigned down = 0;
+    user_log_each(row, &outcome->user_log)
+        user_row_track(row, USER_DOWN, &down);
+    for (uint32_t i = 0; i < evidence->fault_count; i++)
+        numbers_raise(&healed_ns,
+                      evidence->faults[i].to_ns != 0 ? evidence->faults[i].to_ns : UINT64_MAX);
+    uint64_t ns = numbers_since(healed_ns, evidence->operations.stopped_ns);
+    if (down >> region & 1 && healed_ns != 0 && ns >= USUAL_START_NS &&
+        judge_has_threshold(outcome, METRIC_SURVIVED) &&
+        measure_find_instance_crash(outcome) == NULL)
+        note_add(summary, NOTE_INSTANCE_NOT_BACK, facts_region(outcome, region), note_duration(ns));
+}
+
 void summary_users(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
@@ -144,6 +166,8 @@ void summary_users(struct summary *summary)
     add_requests(summary);
     summary_explain_range(summary, METRIC_USER_OUTAGE);
     add_overlap(summary);
-    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
         add_region(summary, i);
+        add_unfinished_start(summary, i);
+    }
 }

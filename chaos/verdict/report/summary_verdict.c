@@ -217,7 +217,8 @@ static void add_failure(struct summary *summary)
 {
     const struct evidence_fault *dud = judge_dud(summary->outcome);
     struct buf target cleanup(buf_deinit) = {0};
-    if (note_add(summary, NOTE_RUN_FAILED, summary->outcome->evidence->harness) != NULL ||
+    if (summary_setup_failure(summary) != NULL ||
+        note_add(summary, NOTE_RUN_FAILED, summary->outcome->evidence->harness) != NULL ||
         dud == NULL)
         return;
     evidence_fault_print(dud, &target);
@@ -263,6 +264,11 @@ void summary_verdict(struct summary *summary)
         judge_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_PROGRAM_CRASHED, (uint32_t)evidence->exit_code,
                  evidence->healed_ns != 0 && evidence->healed_ns < evidence->crashed_ns);
+    const struct user_row *crash = measure_find_instance_crash(outcome);
+    if (crash != NULL && outcome->exit == OUTCOME_WRONG &&
+        judge_has_threshold(outcome, METRIC_SURVIVED))
+        note_add(summary, NOTE_INSTANCE_CRASHED, facts_region(outcome, crash->region),
+                 summary_moment(outcome, crash->to_ns).text);
     const struct outcome_check *wrong = judge_disagreement(outcome);
     add_check(summary, wrong != NULL ? wrong : judge_first_check(outcome, VERDICT_WRONG));
     if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN) {

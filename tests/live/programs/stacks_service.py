@@ -6,6 +6,8 @@ import http.client
 import json
 import os
 import signal
+import socket
+import ssl
 import subprocess
 import sys
 import threading
@@ -108,6 +110,22 @@ class Service(BaseHTTPRequestHandler):
     def on_add(self, order, line):
         self.answer(*dynamodb("UpdateItem", order, UpdateExpression="ADD articles :one",
                               ExpressionAttributeValues={":one": {"SS": [line]}}))
+
+    def on_put(self, table):
+        self.answer(*dynamodb("UpdateItem", str(time.time()), TableName=table))
+
+    def on_swallow(self, table):
+        dynamodb("UpdateItem", str(time.time()), TableName=table)
+        self.answer(200)
+
+    def on_connect(self, host):
+        """Only for the sandbox. It trusts no certificate."""
+        try:
+            ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT).wrap_socket(socket.create_connection((host, 443)),
+                                                                server_hostname=host)
+        except OSError as error:
+            print("cannot connect:", error, flush=True)
+        self.answer(503)
 
     def log_message(self, *_):
         pass

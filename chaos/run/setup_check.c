@@ -1,0 +1,159 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* A drill checks its set-up before its outage. A wrong set-up would otherwise cost a minute for
+ * each outage, and the verdict would blame the program. This file only decides when to stop.
+ * summary_setup.c in chaos/verdict/report/ says what was seen. */
+
+#include <sys/stat.h>
+
+#include "chaos/base/os/program_output.h"
+#include "chaos/base/text/text.h"
+#include "chaos/cluster/sandbox/sandbox.h"
+#include "chaos/run/run_internal.h"
+#include "conflict/base/alloc.h"
+
+/* A run stops this long after the first failure, if failures went on in the second half of it. */
+#define SETUP_PATIENCE_NS (8 * RUN_SECOND_NS)
+
+static bool is_due(const struct run *run)
+{
+    return run->options->of_options && run->stage == STAGE_PHASES &&
+           run->evidence.fault_count == 0 && run->evidence.harness == NULL;
+}
+
+static void stop(struct run *run, const char *kind, const char *reason)
+{
+    evidence_event(&run->evidence, run->loop.mono_ns, SCENARIO_REGION_NONE, kind, "%s", reason);
+    run_abort(run, reason);
+}
+
+/* ---- Whether anything works ---- */
+
+/* The program's own lines replace the switch's operations, as they do for the judge. */
+static struct attempts operations_of(const struct run *run)
+{
+    const struct attempts *own = &run->operations.reader.attempts;
+    return own->worked || own->first_failure_ns != 0
+               ? *own
+               : stacks_attempts(run->cluster.stacks).of_users;
+}
+
+/* With a 503 a service says that it is not ready yet. */
+static bool is_starting(const struct run *run)
+{
+    const struct stacks_attempts seen = stacks_attempts(run->cluster.stacks);
+    return attempts_all_failed(&seen.of_users) && !seen.beyond_503 &&
+           !sandbox_has_unknown_names(run->cluster.sandbox) &&
+           door_handshake_failure(run->door) == NULL;
+}
+
+static bool has_lasted(const struct run *run, const struct attempts *attempts)
+{
+    return run->loop.mono_ns >= attempts->first_failure_ns + SETUP_PATIENCE_NS &&
+           attempts->last_failure_ns >= attempts->first_failure_ns + SETUP_PATIENCE_NS / 2;
+}
+
+/* With `at_once`, failures need not have lasted. */
+static void stop_if_nothing_works(struct run *run, bool at_once)
+{
+    const struct attempts operations = operations_of(run), *calls = door_attempts(run->door);
+    if (attempts_all_failed(calls) && (at_once || has_lasted(run, calls)))
+        stop(run, EVIDENCE_SETUP_CALLS, "each call to AWS was refused before the outage");
+    else if (attempts_all_failed(&operations) &&
+             (at_once || (has_lasted(run, &operations) && !is_starting(run))))
+        stop(run, EVIDENCE_SETUP_OPERATIONS, "no operation succeeded before the outage");
+}
+
+bool setup_check_awaits_success(const struct run *run)
+{
+    const struct attempts operations = operations_of(run);
+    return is_due(run) &&
+           (attempts_all_failed(&operations) || attempts_all_failed(door_attempts(run->door)));
+}
+
+void setup_check_tick(struct run *run)
+{
+    if (!is_due(run))
+        return;
+    if (!run->operations.reader.attempts.worked)
+        operations_file_follow(run);
+    cluster_each(region, &run->cluster) {
+        const struct stack *stack = stacks_find(region);
+        if (stack != NULL && stack->failure != NULL) {
+            run_abort(run, evidence_text(&run->evidence, "%s", stack->failure));
+            return;
+        }
+    }
+    stop_if_nothing_works(run, run->program_told);
+}
+
+static void print_log(const char *path)
+{
+    struct buf tail cleanup(buf_deinit) = {0};
+    struct stat status;
+    if (stat(path, &status) != 0 || status.st_size == 0)
+        return;
+    program_output_tail(path, 0, &tail);
+    fflush(stdout);
+    fprintf(stderr, "the end of %s:\n%s", path, buf_text(&tail));
+}
+
+void setup_check_print_logs(const struct run *run)
+{
+    if (!evidence_has_event(&run->evidence, EVIDENCE_SETUP_OPERATIONS) &&
+        !evidence_has_event(&run->evidence, EVIDENCE_SETUP_CALLS))
+        return;
+    for (uint8_t i = 0; i < run->scenario->cluster.data_count && run->scenario->service.exec; i++) {
+        char *path cleanup(text_release) = text_new(SERVICE_LOG_FORMAT, run->options->directory,
+                                                    run->scenario->cluster.region[i].name);
+        print_log(path);
+    }
+    print_log(run->program_log);
+}
+
+/* ---- Whether anything replicates ---- */
+
+static bool requires_failover(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->expect.count; i++)
+        if (scenario->expect.at[i].metric == METRIC_FAILED_OVER)
+            return true;
+    return false;
+}
+
+/* A status that lists no table may be older than the program's first write, and shows nothing. */
+static bool lacks_replicas(const struct region_process *region)
+{
+    if (region->last_status == NULL || region->last_status->tables.count == 0)
+        return false;
+    status_each(table, region->last_status->tables)
+        status_each(replica, table->replicas)
+            if (replica->region_id != region->id)
+                return false;
+    return true;
+}
+
+static void keep_notes_of_tables(struct run *run)
+{
+    const struct bytes notes = plans_summarize_notes(&run->plans);
+    char *copy cleanup(text_release) =
+        xstrndup(notes.len > 0 ? (const char *)notes.at : "", notes.len);
+    for (char *rest = copy, *line; (line = strsep(&rest, "\n")) != NULL;)
+        if (*line != 0)
+            evidence_event(&run->evidence, run->loop.mono_ns, SCENARIO_REGION_NONE,
+                           EVIDENCE_SETUP_TABLE_NOTE, "%s", line);
+}
+
+bool setup_check_allows(struct run *run, const struct scenario_fault *fault)
+{
+    if (!is_due(run))
+        return !run->options->of_options || run->evidence.harness == NULL;
+    const struct region_process *lost = &run->cluster.regions[fault->region];
+    stop_if_nothing_works(run, true);
+    if (run->evidence.harness == NULL && requires_failover(run->scenario) && lacks_replicas(lost)) {
+        keep_notes_of_tables(run);
+        stop(run, EVIDENCE_SETUP_REPLICAS,
+             evidence_text(&run->evidence, "no table of %s has a replica in another Region",
+                           lost->name));
+    }
+    return run->evidence.harness == NULL;
+}

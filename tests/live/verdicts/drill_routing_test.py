@@ -1,0 +1,125 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A drill's failover time under the routing's model, and the lengths that a drill takes from its routing."""
+
+import json
+import subprocess
+import sys
+import tempfile
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lib.cluster import DEADLINE, TIDEMARK, main
+from lib.stacks import SERVICE, TABLES
+
+# COUNT users each send a request every 0.2 s. They record when their last one failed.
+USERS = """
+import http.client, os, queue, sys, threading, time
+style, count = sys.argv[1], int(sys.argv[2])
+pool = queue.LifoQueue()
+def connect():
+    return http.client.HTTPConnection(os.environ["TIDEMARK_SERVICE_URL"].removeprefix("http://"), timeout=5)
+def ask(link, number):
+    try:
+        link.request("GET", "/put/orders", headers={"x-user": f"user-{number}"})
+        answer = link.getresponse()
+        answer.read()
+        status = answer.status
+    except (OSError, http.client.HTTPException):
+        status = 0
+    if status != 200:
+        with open(style, "a") as record:
+            print(time.time(), file=record)
+    if status == 0 or style == "always" or (status != 200 and style != "keeps"):
+        link.close()
+    return status == 200
+def user(number):
+    link = connect()
+    while True:
+        if style == "pool":
+            link = pool.get() if pool.qsize() else connect()
+        if ask(link, number) and style == "pool":
+            pool.put(link)
+        time.sleep(0.2)
+for number in range(count):
+    threading.Thread(target=user, args=(number,), daemon=True).start()
+    time.sleep(0.2 / count)
+threading.Event().wait()
+"""
+STYLES = {"keeps": 1, "after-error": 3, "always": 2, "pool": 3, "named": 2}
+
+
+class Drill(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-routing-")))
+
+    def drill(self, *options, program=("true",), seconds=0, tables=TABLES):
+        return subprocess.run([TIDEMARK, "drill", "--tables", tables, "--service", SERVICE, *options, "--", *program],
+                              cwd=self.folder, text=True, capture_output=True, timeout=seconds + 5 * DEADLINE)
+
+
+class Scaled(Drill):
+    interval, ttl, tolerance = 0.5, 8, 1.5
+
+    def play(self, style):
+        routing = f"route53,interval={self.interval}s,ttl={self.ttl}s" + ",user_header=x-user" * (style == "named")
+        done = self.drill("--outages", "crash", "--routing", routing, "--before", "1s", "--after", "1s", "--json",
+                          "--for", f"{4 * self.interval + self.ttl + 3}s", "--out", f"out-{style}",
+                          program=(sys.executable, "-c", USERS, style, str(STYLES[style])), seconds=3 * self.ttl)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        failures = [float(line) for line in (self.folder / style).read_text().split()]
+        return json.loads(done.stdout)["rows"][0]["figures"]["failover"], max(failures) - min(failures)
+
+    def test_the_failover_time_is_the_detection_and_the_ttl(self):
+        with ThreadPoolExecutor(len(STYLES)) as pool:
+            found = dict(zip(STYLES, pool.map(self.play, STYLES)))
+        for style, (failover, recorded) in found.items():
+            with self.subTest(style):
+                self.assertAlmostEqual(failover, 3 * self.interval + self.ttl, delta=self.tolerance)
+                self.assertAlmostEqual(failover, recorded, delta=1)
+
+
+class AsOnAws(Scaled):
+    interval, ttl, tolerance = 10, 60, 10
+
+
+class Lengths(Drill):
+    def lengths(self, *options):
+        done = self.drill("--outages", "crash", "--print", *options)
+        return [phase["for"] for phase in json.loads(done.stdout)["phases"][1:]]
+
+    def test_the_outage_outlasts_the_routing(self):
+        for options, expected in [((), ["5s", "20s", "15s"]), (("--failover", "60s"), ["5s", "65s", "15s"]),
+                                  (("--routing", "route53"), ["5s", "183s", "183s"]),
+                                  (("--routing", "route53", "--failover", "200s"), ["5s", "205s", "183s"]),
+                                  (("--routing", "route53,manual"), ["5s", "72s", "72s"]),
+                                  (("--routing", "stragglers=0.1,straggle=44s"), ["5s", "60s", "60s"]),
+                                  (("--routing", "route53", "--for", "9s", "--after", "1s"), ["5s", "9s", "1s"])]:
+            self.assertEqual(self.lengths(*options), expected, options)
+
+    def test_a_short_outage_gets_the_length_that_it_needs(self):
+        short = self.drill("--outages", "all", "--routing", "route53", "--for", "65s", "--out", "out").stderr
+        self.assertIn("--for 183s", short)
+        self.assertIn(f"{round(8 * (5 + 65 + 183 + 10) / 60)} min", short)
+        self.assertNotIn("--for", self.drill("--outages", "crash", "--routing", "route53", "--out", "out").stderr)
+
+    def warnings(self, *options, **more):
+        done = self.drill("--outages", "crash", "--json", "--out", "out", *options, **more)
+        return " ".join(line["text"] for line in json.loads(done.stdout)["remarks"] if "--routing" in line["text"])
+
+    def test_the_quick_default_is_named_where_it_judges_a_time(self):
+        self.assertRegex(self.warnings("--failover", "9s"), "146 s.*--routing route53")
+        self.assertRegex(self.warnings("--user-outage", "9s", "--routing", "nearest"), "146 s")
+        for options in ("--rpo", "2s"), ("--failover", "9s", "--routing", "quick"), \
+                ("--failover", "9s", "--routing", "ttl=5s"):
+            self.assertEqual(self.warnings(*options), "")
+
+    def test_the_warning_names_the_routing_of_the_templates(self):
+        record = {"Type": "AWS::Route53::RecordSet", "Properties": {"Failover": "PRIMARY", "TTL": 30}}
+        (self.folder / "dns.json").write_text(json.dumps({"Resources": {"Record": record}}))
+        self.assertIn("--routing template", self.warnings("--failover", "9s", "--tables", "dns.json"))
+
+
+if __name__ == "__main__":
+    main()

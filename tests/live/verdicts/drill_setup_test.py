@@ -1,0 +1,199 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A drill stops early at a wrong set-up and names its cause, and an instance that crashes fails its row."""
+
+import json
+import subprocess
+import sys
+import tempfile
+import unittest
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, main
+from lib.drill import PASS, UNKNOWN, WRONG
+from lib.stacks import QUICK, SERVICE, TABLES
+
+ERROR = 2
+# Asks for the paths in turn, 20 times a second. SECONDS=PATH holds from that time on, in place of the earlier ones.
+USERS = """
+import http.client, itertools, os, sys, time, urllib.request
+began = time.monotonic()
+for number in itertools.count():
+    due = [word.rpartition("=") for word in sys.argv[1:]]
+    latest = max(float(at or 0) for at, _, _ in due if float(at or 0) <= time.monotonic() - began)
+    paths = [path for at, _, path in due if float(at or 0) == latest]
+    try:
+        urllib.request.urlopen(os.environ["TIDEMARK_SERVICE_URL"] + paths[number % len(paths)], timeout=1).read()
+    except (OSError, http.client.HTTPException):
+        pass
+    time.sleep(0.05)
+"""
+REPORTER = """
+import json, os, time
+while True:
+    with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
+        print(json.dumps({"name": "<b>pay", "start": time.time(), "end": time.time(), "ok": False,
+                          "error": "No\\x1bCredentials"}), file=file)
+    time.sleep(0.1)
+"""
+GOOD = "/put/orders"
+
+
+def plain_table(name):
+    return {"Resources": {"Table": {"Type": "AWS::Serverless::SimpleTable", "Properties": {"TableName": name}}}}
+
+
+class Drill(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-setup-")))
+
+    def drill(self, code, *paths, options=(), service=SERVICE, tables=(TABLES,), outages="crash", program=USERS):
+        """Returns the report of the first run."""
+        done = subprocess.run(
+            [TIDEMARK, "drill", "--outages", outages, "--out", "out", "--before", "1s", "--for", "3s", "--after", "3s",
+             *(word for file in tables for word in ("--tables", file)),
+             *(("--service", service, "--routing", QUICK) if service else ()), *options,
+             "--", sys.executable, "-c", program, *paths],
+            cwd=self.folder, text=True, capture_output=True, timeout=5 * DEADLINE)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        self.output = " ".join(done.stdout.split())
+        self.table = json.loads((self.folder / "out/outages.json").read_text())
+        return notes.of_run(self.folder / "out" / self.table["rows"][0]["run"])
+
+    def stops(self, cause, *paths, **more):
+        """The drill must end before its first outage, and long before its minute is over."""
+        report = self.drill(ERROR, *paths, outages="all", **more)
+        first, *others = self.table["rows"]
+        self.assertEqual((first["began"], [row.get("run") for row in others]), (False, [None] * 7))
+        self.assertLess(first["seconds"], 30)
+        self.assertIn(notes.one(report, cause)["text"][1:], first["reason"])
+        return report
+
+    def shows(self, note):
+        """The note must be in each form of the summary, and in the terminal before the table."""
+        self.assertTrue(any(note["text"] in line for line in self.table["setup"]), self.table)
+        self.assertIn(note["text"], self.output.partition("Outage ")[0])
+        for name in "summary.md", "report.html", "junit.xml":
+            self.assertIn("out/crash/exec", (self.folder / "out" / name).read_text())
+
+    def save(self, name, content):
+        (self.folder / name).write_text(json.dumps(content))
+        return name
+
+
+class NothingWorks(Drill):
+    def test_all_requests_get_a_404(self):
+        report = self.stops("no_operation_works", "/status/404", options=["--judge", "order", "--missing", "0"])
+        note = notes.one(report, "early_failures", name="GET /status/*")
+        self.assertEqual(note["count"], note["total"])
+        self.assertIn("404", note["text"])
+        self.shows(note)
+        self.shows(notes.one(report, "table_unused", table="order", tables=["orders"]))
+
+    def test_the_table_has_another_name(self):
+        report = self.stops("no_call_works", "/swallow/Orders4F2A")
+        self.shows(notes.one(report, "table_not_found", table="Orders4F2A", tables=["orders"]))
+
+    def test_the_service_crashes_at_its_start(self):
+        self.stops("run_failed", GOOD, service="echo cannot find module; exit 3")
+        self.assertIn("cannot find module", self.table["findings"][0]["output"])
+        self.assertIn(f"out/crash/service-{USA}.log", self.output)
+
+    def test_no_table_has_a_replica(self):
+        template = plain_table("orders")
+        template["Resources"]["Plugin"] = {"Type": "Custom::Replicas", "Properties": {"Table": {"Ref": "Table"}}}
+        report = self.stops("no_replica", GOOD, tables=[self.save("t.json", template)],
+                            options=["--parameters", f"AWS::Region={USA},{EUROPE}"])
+        self.assertIn("Plugin", notes.one(report, "tables_note")["note"])
+        self.shows(notes.one(report, "tables_note"))
+
+
+class NothingWorksMore(Drill):
+    def test_a_host_name_does_not_resolve(self):
+        report = self.stops("no_operation_works", "/connect/queue.example.invalid", options=["--sandbox"])
+        self.shows(notes.one(report, "unknown_names", names=["queue.example.invalid"]))
+        self.assertIn("cannot connect", self.output)
+
+    def test_a_handshake_fails(self):
+        report = self.stops("no_operation_works", f"/connect/dynamodb.{USA}.amazonaws.com", options=["--sandbox"])
+        self.shows(notes.one(report, "handshake_failed"))
+
+    def test_a_program_reports_only_failures(self):
+        report = self.stops("no_operation_works", service=None, program=REPORTER)
+        self.shows(notes.one(report, "early_failures", name="<b>pay"))
+        self.assertNotIn("<b>pay", (self.folder / "out/report.html").read_text())
+        self.assertNotIn("\x1b", self.output)
+
+    def test_calls_are_refused_only_after_the_first_success(self):
+        self.stops("no_call_works", "/status/200", "0.5=/swallow/other", options=["--before", "2s"])
+
+    def test_the_service_crashes_at_its_first_request(self):
+        self.stops("run_failed", "/exit")
+        self.assertIn("last words", self.output)
+
+    def test_a_single_drill_prints_the_logs(self):
+        done = subprocess.run(
+            [TIDEMARK, "drill", "--lose", USA, "--for", "9s", "--regions", f"{USA},{EUROPE}", "--tables", TABLES,
+             "--out", "out", "--service", f"echo no such route; exec {SERVICE}", "--", sys.executable, "-c", USERS,
+             "/status/404"], cwd=self.folder, text=True, capture_output=True, timeout=5 * DEADLINE)
+        self.assertEqual(done.returncode, ERROR, done.stdout + done.stderr)
+        notes.one(notes.of_run(self.folder / "out"), "no_operation_works")
+        self.assertRegex(done.stderr, rf"out/service-{USA}.log:\W+no such route")
+
+    def test_a_slow_start_goes_on(self):
+        report = self.drill(PASS, "/status/503", f"10={GOOD}")
+        self.assertGreater(notes.one(report, "early_failures")["count"], 20)
+
+
+class SomethingWorks(Drill):
+    def test_a_right_set_up_gets_no_word(self):
+        self.drill(PASS, GOOD)
+        self.assertEqual((self.table.get("setup"), self.table["rows"][0]["setup"]), (None, []))
+
+    def test_some_operations_fail(self):
+        report = self.drill(UNKNOWN, GOOD, "/put/carts", options=["--before", "2s"])
+        self.assertEqual([note["name"] for note in notes.every(report, "early_failures")], ["GET /put/carts"])
+        self.shows(notes.one(report, "early_failures"))
+        self.shows(notes.one(report, "table_not_found", table="carts"))
+
+    def test_writes_move_to_a_table_that_is_no_replica(self):
+        report = self.drill(PASS, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
+                            options=["--parameters", f"AWS::Region={USA},{EUROPE}"])
+        notes.one(report, "failover_to_no_replica", table="carts", region=USA, other=EUROPE)
+        self.assertEqual(self.table["conclusion"], "warning")
+
+    def test_a_drill_that_requires_no_failover_needs_no_replica(self):
+        self.drill(PASS, GOOD, tables=[self.save("t.json", plain_table("orders"))], options=["--no-failover",
+                   "--parameters", f"AWS::Region={USA},{EUROPE}"])
+
+
+class Instances(Drill):
+    @staticmethod
+    def at_second_start(command):
+        return f"if test -e $AWS_REGION; then {command}; fi; touch $AWS_REGION; exec {SERVICE}"
+
+    def test_one_that_does_not_start_again_fails_its_row(self):
+        report = self.drill(WRONG, GOOD, service=self.at_second_start("echo port is taken; exit 1"))
+        self.assertIn(notes.one(report, "instance_crashed", region=USA)["text"][1:], self.table["rows"][0]["reason"])
+        self.assertIn("port is taken", self.table["rows"][0]["output"])
+
+    def test_one_that_hangs_at_its_second_start_gets_a_warning(self):
+        report = self.drill(PASS, GOOD, service=self.at_second_start("sleep 600"), options=["--after", "8s"])
+        notes.one(report, "instance_not_back", region=USA)
+        self.assertEqual(self.table["conclusion"], "warning")
+
+    def crashing_in(self, code, region):
+        """The Region's first instance ends once the outage has begun."""
+        wait = f"until {TIDEMARK} fault list --json | grep -q replication.pause; do sleep 0.1; done"
+        service = f"if test $AWS_REGION = {region} && mkdir once; then {SERVICE} & {wait}; else exec {SERVICE}; fi"
+        return self.drill(code, GOOD, service=service, outages="isolated", options=["--for", "5s"])
+
+    def test_one_may_end_only_within_its_regions_outage(self):
+        notes.one(self.crashing_in(PASS, USA), "service_crashed", region=USA)
+        (self.folder / "once").rmdir()
+        notes.one(self.crashing_in(WRONG, EUROPE), "instance_crashed", region=EUROPE)
+
+
+if __name__ == "__main__":
+    main()

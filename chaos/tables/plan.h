@@ -104,6 +104,9 @@ struct table_plans {
     uint32_t count;
     struct resource_plan *resources;
     uint32_t resource_count, resource_cap, resource_steps;
+    struct route53_resource *routes; /* route53.h */
+    uint32_t route_count, route_cap, route_steps;
+    bool lacks_routes;           /* a limit has left some routes out */
     uint16_t region;             /* of a table whose file names none */
     struct accounts accounts;    /* of the cluster */
     json_t *parameters;          /* values for templates, by name */
@@ -118,6 +121,7 @@ struct table_plans {
     struct plan_note *note_parts; /* of each kept note */
     /* The text of each file by its name, if the files came in a request. NULL: they are on disk. */
     const json_t *texts;
+    json_t *piped;  /* as in struct table_sources */
     json_t *inputs; /* the paths of tables and items, and of the files that these include */
     /* For what a file refers to. NULL: there are no other files, or no environment variables. */
     bool (*read_text)(const char *path, struct buf *to, struct buf *error);

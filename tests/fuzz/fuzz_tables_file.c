@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A file of tables. Any text is refused with a message, or gives plans that passed their checks. */
+/* A file of tables. Any text is refused with a message, or gives plans that passed their checks.
+ * The same holds for its routing. */
 
+#include "chaos/tables/route53_routing.h"
 #include "chaos/tables/sources/table_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -32,5 +34,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check(plan->shape.schema != NULL);
         check(plan->replica_count == (uint32_t)__builtin_popcountll(plan_regions(plan)));
     }
+    struct buf report cleanup(buf_deinit) = {0}, causes cleanup(buf_deinit) = {0};
+    json_t *routing cleanup(json_release) = route53_routing_choose(&plans, NULL, &report, &causes);
+    check((routing != NULL) == (causes.len == 0));
+    check(routing == NULL || plans.has_routing);
     return 0;
 }

@@ -22,6 +22,7 @@ void sources_deinit(struct table_sources *sources)
     json_release(&sources->items);
     json_release(&sources->parameters);
     json_release(&sources->texts);
+    json_release(&sources->piped);
 }
 
 static void replace(json_t **array, json_t *later)
@@ -120,6 +121,20 @@ static bool read_included(const char *path, struct buf *to, struct buf *error)
            to->len <= TABLE_FILE_BYTES_MAX;
 }
 
+static bool read_or_recall(struct table_plans *plans, const char *path, struct buf *to,
+                           struct buf *error)
+{
+    const json_t *kept = json_object_get(plans->piped, path);
+    if (kept != NULL)
+        buf_append_bytes(to, json_text(kept));
+    else if (!text_file_read(path, TABLE_FILE_BYTES_MAX, to, error))
+        return false;
+    else if (plans->piped != NULL && is_of_kind(path, S_IFIFO))
+        json_object_set_new_nocheck(plans->piped, path,
+                                    json_stringn_nocheck((const char *)to->at, to->len));
+    return true;
+}
+
 static bool read_table_file(struct table_plans *plans, const char *path, const json_t *stacks,
                             bool of_folder, struct buf *error)
 {
@@ -127,7 +142,7 @@ static bool read_table_file(struct table_plans *plans, const char *path, const j
     const json_t *known = json_object_get(stacks, name_of(path));
     const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region"),
                                       known != NULL, known != NULL && of_folder};
-    return text_file_read(path, TABLE_FILE_BYTES_MAX, &text, error) &&
+    return read_or_recall(plans, path, &text, error) &&
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }
 
@@ -393,14 +408,15 @@ static bool read_templates(const struct table_sources *sources, struct table_pla
     } else {
         plans->read_text = read_included;
         plans->get_variable = getenv;
+        plans->piped = sources->piped;
     }
     return parameters_take(plans, sources->parameters, trial, error) &&
            read_tables(plans, sources->tables, error);
 }
 
-static bool has_pipe(const json_t *paths)
+bool sources_has_pipe(const struct table_sources *sources)
 {
-    json_each(path, paths)
+    json_each(path, sources->tables)
         if (is_of_kind(json_string_value(path), S_IFIFO))
             return true;
     return false;
@@ -412,7 +428,7 @@ static bool read_with_parameters(const struct table_sources *sources, struct tab
                                  struct buf *error)
 {
     if (!parameters_are_ambiguous(sources->parameters) ||
-        (sources->texts == NULL && has_pipe(sources->tables)))
+        (sources->texts == NULL && sources_has_pipe(sources)))
         return read_templates(sources, plans, NULL, error);
     struct buf ignored cleanup(buf_deinit) = {0};
     struct table_plans trial cleanup(plans_deinit);

@@ -20,11 +20,15 @@ struct table_sources {
     /* For files that came in a request: an object with the text of each path above. No file and no
      * variable of this process is then read, and a file that refers to one is refused. */
     json_t *texts;
+    /* If this is an object, it keeps the text of each pipe by its path, for a further reading. */
+    json_t *piped;
 };
 
 void sources_deinit(struct table_sources *sources);
 /* The tables and the items of `later` replace the earlier ones. Its parameters win one by one. */
 void sources_override(struct table_sources *sources, const struct table_sources *later);
+/* Whether one of the files of tables is a pipe. */
+bool sources_has_pipe(const struct table_sources *sources);
 /* False: `error` has a line for each mistake. */
 bool sources_read(const struct table_sources *sources, struct table_plans *plans,
                   struct buf *error);

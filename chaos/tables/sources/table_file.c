@@ -12,6 +12,7 @@
 #include "chaos/tables/sources/banner.h"
 #include "chaos/tables/sources/definition.h"
 #include "chaos/tables/sources/resources.h"
+#include "chaos/tables/sources/route53_readers.h"
 #include "chaos/tables/sources/serverless.h"
 #include "chaos/tables/sources/translate.h"
 #include "chaos/tables/sources/unread.h"
@@ -178,6 +179,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
         definition_note_unread_scaling(scope, reader->file);
     resources_read(scope, reader->file);
     unread_note_resources(scope, reader->file);
+    route53_read_template(scope, reader->file);
 }
 
 static void read_service(struct reader *reader, struct template_scope *scope,

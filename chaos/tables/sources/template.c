@@ -311,9 +311,10 @@ const struct node *scope_given_value(struct template_scope *scope, const struct 
     struct buf reference cleanup(buf_deinit) = {0};
     if (value == NULL && scope->refer != NULL && scope->refer(scope, name, &reference))
         value = buf_text(&reference);
-    if (value == NULL)
-        return scope_fail(scope, at, "only a deployment knows %.80s" GIVE_IT, name, name);
-    return scope_make_text(scope, at, bytes_text(value));
+    if (value != NULL)
+        return scope_make_text(scope, at, bytes_text(value));
+    scope->unknown_name = name;
+    return scope_fail(scope, at, "only a deployment knows %.80s" GIVE_IT, name, name);
 }
 
 const struct node *scope_named_value(struct template_scope *scope, const struct node *at,

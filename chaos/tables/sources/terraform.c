@@ -7,6 +7,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/scenario/fields.h"
+#include "chaos/tables/sources/route53_readers.h"
 #include "chaos/tables/sources/unread.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -81,6 +82,9 @@ static void add_resource(struct terraform *terraform, const struct node *resourc
     if (node_has_text(node_find(resource, "mode"), "data") || strncmp(type, "aws_iam_", 8) == 0 ||
         strcmp(type, "aws_lambda_function") == 0)
         return;
+    route53_read_terraform(terraform->scope->plans,
+                           &(struct terraform_instance){terraform->reader->file, type, address,
+                                                        terraform->document, values});
     terraform->resources = arena_grow(terraform->scope->arena, terraform->resources,
                                       terraform->count, &terraform->cap, sizeof(struct resource));
     terraform->resources[terraform->count++] =

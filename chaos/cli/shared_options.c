@@ -195,6 +195,7 @@ int up_command(struct invocation *invocation)
                                "up has no option --table: did you mean --tables?");
     if (invocation->empty)
         return terminal_refuse(REFUSAL_BAD_OPTION, "--empty is for `tidemark region restart` only");
+    config.sources.piped = json_object(); /* --routing template reads the files before up_run */
     bool configured = configure(invocation, &config, &error);
     /* Leave the JSON out for the helpers, because they show standard error to a person. */
     terminal_set_json(invocation->json && !invocation->with_parent);
@@ -243,6 +244,7 @@ int explore_command(struct invocation *invocation)
     json_t *settings cleanup(json_release) = NULL;
     const bool json = invocation->json; /* TIDEMARK_UP_JSON is not for this command */
     config_init(&config);
+    config.service.is_quiet = true; /* the search shows the notes of its first cluster */
     if (invocation->words.count > 1 || invocation->program == NULL || *invocation->program == NULL)
         return terminal_refuse(REFUSAL_BAD_USAGE,
                                "expected tidemark explore [OPTION...] -- PROGRAM..., such as "

@@ -47,6 +47,7 @@ struct config_service {
     json_t *mapping;                  /* as a scenario's `service`; empty: there is none */
     struct service_settings settings; /* after config_read_service */
     struct arena arena;
+    bool is_quiet; /* config_read_service does not name the sources of the routing */
     bool has_port;
     uint16_t port; /* of the switch */
 };
@@ -162,6 +163,20 @@ bool config_set_switch(struct config *config, const char *text, struct buf *erro
 bool config_set_allowed_ports(struct config *config, const char *text, struct buf *error);
 /* When all else is set. Each line of `error` is a mistake. */
 bool config_read_service(struct config *config, struct buf *error);
+/* The same, but the preset `template` stays, and no file is read. */
+bool config_parse_service(struct config *config, struct buf *error);
+
+/* ---- config_routing.c ---- */
+
+struct routing_request {
+    const struct table_sources *sources;
+    uint16_t region; /* the cluster's first */
+    const struct accounts *accounts;
+    const json_t *given; /* the keys of `service` that the user has set, with their texts */
+    bool with_notes;     /* standard error gets the source of each value */
+};
+/* Returns the keys that take the place of `preset: template`. NULL: `error` has the causes. */
+json_t *config_read_routing(const struct routing_request *request, struct buf *error);
 
 /* ---- config_store.c. An `error` of these never quotes a URL ---- */
 

@@ -184,12 +184,13 @@ static void go_to_line(struct writer *writer, uint32_t line, int depth)
 
 /* Writes the node as JSON, each value in the line that it had. `changes` has the node's shape: its
  * further members are added, null removes a member, and its elements go before those of a list.
- * A boolean replaces the node, and so does any change of an empty node. */
+ * A boolean or a text replaces the node, and so does any change of an empty node. */
 static void write_node(struct writer *writer, const struct node *node, json_t *changes, int depth)
 {
     static const char comma[] = ", ";
     go_to_line(writer, node->line, depth);
-    if (json_is_boolean(changes) || (changes != NULL && node_is_null(node))) {
+    if (json_is_boolean(changes) || json_is_string(changes) ||
+        (changes != NULL && node_is_null(node))) {
         put(writer, json_incref(changes), "");
         return;
     }
@@ -260,7 +261,7 @@ static void add_config(struct reader *reader, const struct node *named, bool wit
     if (path == NULL)
         return;
     if (!config_load(&config, path, &reason) || !config_check(&config, &reason) ||
-        !config_read_service(&config, &reason)) {
+        !config_parse_service(&config, &reason)) {
         reader_fail(reader, named, "%s cannot be used:", path);
         buf_printf(reader->error, "%s\n", buf_text(&reason));
         return;
@@ -332,6 +333,39 @@ bool config_expand_scenario(const char *file, bool with_notes, struct buf *text,
     return text->len <= SCENARIO_FILE_MAX ||
            text_fail(error, "%s: too large: with its maps, a scenario has at most %d bytes\n", file,
                      SCENARIO_FILE_MAX);
+}
+
+static json_t *array_of(struct scenario_texts texts)
+{
+    json_t *array = json_array();
+    for (uint32_t i = 0; i < texts.count; i++)
+        json_array_append_new(array, json_string_nocheck(texts.at[i]));
+    return array;
+}
+
+bool config_expand_routing(bool with_notes, struct buf *text, struct buf *error)
+{
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct buf ignored cleanup(buf_deinit) = {0};
+    struct scenario scenario cleanup(scenario_deinit);
+    scenario_init(&scenario);
+    const struct node *root = parse(&arena, text), *service = node_find(root, "service");
+    if (service == NULL || !scenario_read(&scenario, "", buf_view(text), &ignored) ||
+        scenario.service.preset != SERVICE_TEMPLATE)
+        return true;
+    const struct scenario_cluster *cluster = &scenario.cluster;
+    struct table_sources sources cleanup(sources_deinit) = {
+        .tables = array_of(cluster->tables), .parameters = array_of(cluster->parameters)};
+    json_t *given cleanup(json_release) = json_object();
+    for (const struct node *at = service->first; at != NULL; at = at->next)
+        json_object_set_new(given, at->key, text_json_new(at->text));
+    const struct routing_request request = {&sources, cluster->region[0].id, &cluster->accounts,
+                                            given, with_notes};
+    json_t *changes cleanup(json_release) =
+        json_pack("{s:o}", "service", config_read_routing(&request, error));
+    if (changes != NULL)
+        rewrite(&arena, root, changes, text);
+    return changes != NULL;
 }
 
 void config_add_sandbox(bool sandbox, const char *ports, struct buf *text)

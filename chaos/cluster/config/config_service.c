@@ -77,7 +77,7 @@ bool config_set_routing(struct config *config, const char *text, struct buf *err
         if (key == NULL)
             return text_fail(error,
                              "routing '%.64s' is unknown: expected failover, nearest, manual, "
-                             "route53 or KEY=VALUE, such as ttl=5s",
+                             "route53, template or KEY=VALUE, such as ttl=5s",
                              value);
         if (strcmp(key, "off") == 0) {
             json_t *regions = get_part(config, key, json_array());
@@ -115,7 +115,7 @@ bool config_set_switch(struct config *config, const char *text, struct buf *erro
            text_fail(error, "'%.64s' is no port for the switch: expected 0 to 65535", text);
 }
 
-bool config_read_service(struct config *config, struct buf *error)
+bool config_parse_service(struct config *config, struct buf *error)
 {
     struct config_service *service = &config->service;
     struct buf text cleanup(buf_deinit) = {0};
@@ -124,4 +124,17 @@ bool config_read_service(struct config *config, struct buf *error)
     text_json_take(json_pack("{s:O}", "service", service->mapping), JSON_ENSURE_ASCII, &text);
     return service_read(buf_view(&text), config->regions, config->region_count, &service->arena,
                         error, &service->settings);
+}
+
+bool config_read_service(struct config *config, struct buf *error)
+{
+    struct config_service *service = &config->service;
+    if (!config_parse_service(config, error))
+        return false;
+    if (service->settings.preset != SERVICE_TEMPLATE)
+        return true;
+    const struct routing_request request = {&config->sources, config->regions[0], &config->accounts,
+                                            service->mapping, !service->is_quiet};
+    return json_object_update_new(service->mapping, config_read_routing(&request, error)) == 0 &&
+           config_parse_service(config, error);
 }

@@ -21,8 +21,8 @@ enum { CONFIG_SETTINGS_MAX = 64, CONFIG_CHOICES_MAX = 4 };
     "health", "PATH", .help = "The service's health check (default: its port must accept)"
 #define CONFIG_ROUTING_OPTION                                                                      \
     "routing", "SETTING[,...]",                                                                    \
-        .help = "failover (default), nearest or manual; route53 for AWS's times; KEY=VALUE, such " \
-                "as ttl=5s"
+        .help = "failover (default), nearest or manual; route53 for AWS's times, or template for " \
+                "those in --tables; KEY=VALUE, such as ttl=5s"
 
 /* The type of a member. An enum or a bool holds the index of a choice, and a word its text. */
 enum config_type { CONFIG_TEXT, CONFIG_WORD, CONFIG_BOOL, CONFIG_ENUM, CONFIG_U16, CONFIG_U64 };

@@ -174,7 +174,8 @@ static bool load(const struct arguments *arguments, const char *name, bool with_
     if (!find_text(name, text, error) || !config_expand_scenario(name, with_notes, text, error))
         return false;
     config_add_sandbox(arguments->sandbox, arguments->allowed_ports, text);
-    return scenario_read(scenario, name, buf_view(text), error);
+    return config_expand_routing(with_notes, text, error) &&
+           scenario_read(scenario, name, buf_view(text), error);
 }
 
 static int check_one(const struct arguments *arguments, const char *name)

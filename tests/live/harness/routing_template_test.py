@@ -1,0 +1,119 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""`--routing template` in each command that takes it."""
+
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+import threading
+import unittest
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Cluster, main
+from lib.refusals import expect_refusal
+from lib.stacks import SERVICE, TABLES
+
+FIXTURES = Path(ROOT, "tests/fixtures/tables/routing")
+TEMPLATE = (FIXTURES / "failover.yaml").read_text()
+USERS = [sys.executable, "-c", """
+import http.client, itertools, os, time, urllib.request
+for n in itertools.count():
+    try:
+        urllib.request.urlopen(urllib.request.Request(
+            f"{os.environ['TIDEMARK_SERVICE_URL']}/add/{n}/a", headers={"x-user": str(n)})).read()
+    except (OSError, http.client.HTTPException):
+        pass
+    time.sleep(0.02)
+"""]
+QUICK = "template,interval=300ms,checkers=1,user_header=x-user"
+
+
+class Template(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-routing-")))
+        self.template = self.folder / "t.yaml"
+        self.template.write_text(TEMPLATE)
+
+    def tidemark(self, code, *words):
+        done = subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True,
+                              timeout=5 * DEADLINE, check=False)
+        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        return done
+
+    def drill(self, tables, routing, *options):
+        return ["drill", "--lose", USA, "--for", "1s", "--regions", f"{USA},{EUROPE}", "--service", SERVICE,
+                "--tables", tables, "--routing", routing, *options, "--", *USERS]
+
+    def printed(self, tables, routing="template", *options):
+        text = self.tidemark(0, *self.drill(tables, routing, "--print", *options)).stdout
+        service = text[re.search(r'\bservice"?:', text).end():]
+        return [re.search(rf'\b{key}"?: "?([^",}}\s]+)|$', service)[1]
+                for key in ("preset", "policy", "health", "interval", "threshold", "ttl")]
+
+    def test_a_drill_prints_what_the_files_give(self):
+        self.assertEqual(self.printed(FIXTURES / "cdk.out"), ["route53", "nearest", "/ready", "10s", "2", "60s"])
+        self.assertEqual(self.printed(FIXTURES / "terraform/plan.json"),
+                         ["route53", "failover", "/health?deep=1", "10s", None, "20s"])
+        self.assertEqual(self.printed("t.yaml", "ttl=5s,template", "--health", "/mine", "--parameters", "Stage=test"),
+                         ["route53", "failover", "/mine", "30s", "2", "5s"])
+
+    def test_a_template_from_windows_with_numbers_in_quotes_gives_the_same(self):
+        quoted = re.sub(r"(?<= )(\d+)(?=[],}\n])", r'"\1"', TEMPLATE)
+        (self.folder / "saved.yaml").write_text(quoted, encoding="utf-8-sig", newline="\r\n")
+        self.assertEqual(self.printed("saved.yaml"), self.printed("t.yaml"))
+
+    def test_a_longer_ttl_fails_a_drill_that_passed(self):
+        for ttl, code, verdict in (1, 0, "limit_kept"), (7, 4, "limit_broken"):
+            self.template.write_text(TEMPLATE.replace("Default: 45", f"Default: {ttl}"))
+            done = self.tidemark(code, *self.drill("t.yaml", QUICK, "--before", "300ms", "--for", f"{ttl + 3}s",
+                                                   "--after", "300ms", "--failover", "4s", "--out", f"out{ttl}"))
+            self.assertEqual(notes.limit(notes.of_run(self.folder / f"out{ttl}"), "failover")["code"], verdict)
+            self.assertEqual(len(re.findall(rf"ttl={ttl}s .*t\.yaml:38: Records", done.stderr)), 1, done.stderr)
+        self.template.unlink()
+        self.tidemark(4, "chaos", "recheck", "out7", "--out", "again")
+
+    def test_a_scenario_wins_over_its_cluster_file_and_is_saved_with_the_values(self):
+        (self.folder / "c.json").write_text(json.dumps({
+            "regions": [USA, EUROPE], "tables": [TABLES], "service": SERVICE, "routing": "template"}))
+        (self.folder / "s.json").write_text(json.dumps({
+            "name": "s", "cluster": {"config": "c.json", "tables": ["t.yaml"]}, "service": {"interval": "300ms"},
+            "workload": {"exec": USERS}, "phases": [{"until": {"served": True}}]}))
+        done = self.tidemark(0, "chaos", "run", "s.json", "--out", "out")
+        self.assertEqual(done.stderr.count("ttl=45s"), 1, done.stderr)
+        saved = json.loads(next(self.folder.glob("out/scenario.*")).read_text())["service"]
+        self.assertEqual([saved[key] for key in ("preset", "interval", "ttl")], ["route53", "300ms", "45s"])
+
+    def test_a_search_names_the_sources_once(self):
+        done = self.tidemark(0, "explore", "--regions", f"{USA},{EUROPE}", "--service", SERVICE, "--tables", "t.yaml",
+                             "--routing", QUICK, "--faults", "lost-answer", "--out", "out", "--", sys.executable, "-c",
+                             "import os, urllib.request as r; r.urlopen(os.environ['TIDEMARK_SERVICE_URL'] + '/get/x')")
+        self.assertEqual(done.stderr.count("ttl=45s"), 1, done.stderr)
+
+    def test_only_up_takes_a_pipe(self):
+        pipe = self.folder / "pipe"
+        os.mkfifo(pipe)
+        options = ["--service", SERVICE, "--switch", "0", "--tables", str(pipe), "--routing", "template,interval=300ms"]
+        expect_refusal("bad_setting", "--tables", "explore", *options, "--", "true", cwd=self.folder)
+        threading.Thread(target=pipe.write_text, args=(TEMPLATE,), daemon=True).start()
+        with Cluster((USA, EUROPE), options=options) as cluster:
+            self.assertEqual(cluster.client(EUROPE).call("ListTables")["TableNames"], ["orders"])
+
+    def test_files_that_give_no_routing_are_refused(self):
+        self.template.write_text(TEMPLATE.replace("TTL: !Ref Ttl", "TTL: 5", 1))
+        refusal = expect_refusal("bad_setting", "t.yaml:38", *self.drill("t.yaml", "template"), cwd=self.folder)
+        self.assertIn("t.yaml:44", refusal["stderr"])
+        self.assertNotIn("t.yaml", self.tidemark(0, *self.drill("t.yaml", "route53", "--print")).stderr)
+        for tables in [], ["--tables", TABLES]:
+            expect_refusal("bad_setting", "--tables", "up", "--service", SERVICE, "--routing", "template", *tables)
+        (self.folder / "s.json").write_text(json.dumps({
+            "name": "s", "service": {"exec": SERVICE, "preset": "template"}, "workload": {"exec": USERS},
+            "phases": [{"for": "1s"}]}))
+        self.assertIn("--tables", self.tidemark(2, "chaos", "run", "s.json").stderr)
+
+
+if __name__ == "__main__":
+    main()

@@ -152,7 +152,7 @@ bool setup_check_allows(struct run *run, const struct scenario_fault *fault)
     if (run->evidence.harness == NULL && requires_failover(run->scenario) && lacks_replicas(lost)) {
         keep_notes_of_tables(run);
         stop(run, EVIDENCE_SETUP_REPLICAS,
-             evidence_text(&run->evidence, "no table of %s has a replica in another Region",
+             evidence_text(&run->evidence, "no table in %s has a replica in another Region",
                            lost->name));
     }
     return run->evidence.harness == NULL;

@@ -95,8 +95,8 @@ static const struct field fields[] = {
      .help = "Users go to the first healthy Region, to their own, or to those that are on"},
     {"off", FIELD_REGIONS, OF(off), .help = "The Regions whose routing control begins off"},
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
-     .help = "route53 makes the defaults 15 checkers, an interval of 30s, a timeout of 2s and a ttl "
-             "of 60s. template first takes what it can from the files of `cluster.tables`"},
+     .help = "route53 makes the defaults 15 checkers, an interval of 30s, a timeout of 2s and a "
+             "ttl of 60s. template first takes what it can from the files of `cluster.tables`"},
     {"interval", TIME(interval_ns, SECOND_NS / 100), .standard = "1s",
      .help = "The time from one health check to the next"},
     {"timeout", TIME(timeout_ns, SECOND_NS / 100),

@@ -120,14 +120,8 @@ void summary_setup(struct summary *summary)
 
 json_t *summary_setup_failure(struct summary *summary)
 {
-    static const struct {
-        const char *kind;
-        enum note_code code;
-    } causes[] = {{EVIDENCE_SETUP_OPERATIONS, NOTE_NO_OPERATION_WORKS},
-                  {EVIDENCE_SETUP_CALLS, NOTE_NO_CALL_WORKS},
-                  {EVIDENCE_SETUP_REPLICAS, NOTE_NO_REPLICA}};
-    json_t *note = NULL;
-    for (size_t i = 0; i < array_len(causes) && note == NULL; i++)
-        note = summary_events(summary, causes[i].kind, causes[i].code);
-    return note;
+    json_t *note = summary_events(summary, EVIDENCE_SETUP_OPERATIONS, NOTE_NO_OPERATION_WORKS);
+    if (note == NULL)
+        note = summary_events(summary, EVIDENCE_SETUP_CALLS, NOTE_NO_CALL_WORKS);
+    return note != NULL ? note : summary_events(summary, EVIDENCE_SETUP_REPLICAS, NOTE_NO_REPLICA);
 }

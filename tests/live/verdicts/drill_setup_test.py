@@ -135,11 +135,11 @@ class NothingWorksMore(Drill):
     def test_a_single_drill_prints_the_logs(self):
         done = subprocess.run(
             [TIDEMARK, "drill", "--lose", USA, "--for", "9s", "--regions", f"{USA},{EUROPE}", "--tables", TABLES,
-             "--out", "out", "--service", f"echo no such route; exec {SERVICE}", "--", sys.executable, "-c", USERS,
+             "--out", "out", "--service", f"echo wrong prefix; exec {SERVICE}", "--", sys.executable, "-c", USERS,
              "/status/404"], cwd=self.folder, text=True, capture_output=True, timeout=5 * DEADLINE)
         self.assertEqual(done.returncode, ERROR, done.stdout + done.stderr)
         notes.one(notes.of_run(self.folder / "out"), "no_operation_works")
-        self.assertRegex(done.stderr, rf"out/service-{USA}.log:\W+no such route")
+        self.assertRegex(done.stderr, rf"out/service-{USA}.log:\W+wrong prefix")
 
     def test_a_slow_start_goes_on(self):
         report = self.drill(PASS, "/status/503", f"10={GOOD}")

@@ -39,7 +39,7 @@ def compare(title, report, source, works, began):
     ends = sorted((work.start, work.end) for work in works)
     idle = max([ends[0][0] - began, *(after[0] - before[1] for before, after in itertools.pairwise(ends))])
     at_least, at_most = failover_bounds(report)
-    print(f"{title}: the record has {figure:.3f} s, told {at_least:.3f} to {at_most:.3f} s\n", end="", flush=True)
+    print(f"{title}: its ledger gives {figure:.3f} s, told {at_least:.3f} to {at_most:.3f} s\n", end="", flush=True)
     expect.assertEqual(report["operations"]["source"], source)
     expect.assertEqual(report["figures"]["failed_operations"], len(failed))
     expect.assertAlmostEqual(at_least, figure, delta=TOLERANCE_S)

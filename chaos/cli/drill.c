@@ -59,7 +59,8 @@ static const struct option_row options[] = {
      "How long to wait before the outage (default: 5s). The wait begins with the first operation "
      "that succeeds, or the first write in that Region or of that home",
      MEMBER(plan.before), .abbreviations = {"b"}},
-    {"after", "TIME", "How long the program may go on afterwards (default: 15s, or as long as the routing needs)",
+    {"after", "TIME",
+     "How long the program may go on afterwards (default: 15s, or as long as the routing needs)",
      MEMBER(plan.after), .abbreviations = {"a"}},
     {.help = "The cluster:", .group = 2},
     {"tables", "PATH", "Make the tables of this file first; repeatable", MEMBER(sources.tables)},

@@ -263,7 +263,7 @@ class Trial:
 
     def judge(self, thresholds, result, report):
         truths = [(t, t.measurement.truth(self.record, t.table)) for t in thresholds]
-        details = "; ".join(f"{t}, and its ledger gives {truth.least(False):.3g}" for t, truth in truths) + "\n" + report
+        details = "; ".join(f"{t}, its ledger gives {truth.least(False):.3g}" for t, truth in truths) + "\n" + report
         for threshold, truth in truths:
             self.first_law(threshold, truth, result, details)
         if self.draw.correct and all(threshold.value >= truth.generous for threshold, truth in truths):

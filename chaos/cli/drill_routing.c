@@ -8,6 +8,7 @@
 
 #include "chaos/base/os/option.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "conflict/base/check.h"
 

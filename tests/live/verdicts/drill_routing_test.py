@@ -13,14 +13,15 @@ from pathlib import Path
 from lib.cluster import DEADLINE, TIDEMARK, main
 from lib.stacks import SERVICE, TABLES
 
-# COUNT users each send a request every 0.2 s. They record when their last one failed.
+# COUNT users each send a request every 0.2 s. They record the time and the number of each failed request.
 USERS = """
-import http.client, os, queue, sys, threading, time
+import http.client, itertools, os, queue, sys, threading, time
 style, count = sys.argv[1], int(sys.argv[2])
-pool = queue.LifoQueue()
+pool, requests = queue.LifoQueue(), itertools.count()
 def connect():
     return http.client.HTTPConnection(os.environ["TIDEMARK_SERVICE_URL"].removeprefix("http://"), timeout=5)
 def ask(link, number):
+    request = next(requests)
     try:
         link.request("GET", "/put/orders", headers={"x-user": f"user-{number}"})
         answer = link.getresponse()
@@ -30,8 +31,8 @@ def ask(link, number):
         status = 0
     if status != 200:
         with open(style, "a") as record:
-            print(time.time(), file=record)
-    if status == 0 or style == "always" or (status != 200 and style != "keeps"):
+            print(time.time(), request, file=record)
+    if status == 0 or style in ("always", "alone") or (status != 200 and style != "keeps"):
         link.close()
     return status == 200
 def user(number):
@@ -47,7 +48,7 @@ for number in range(count):
     time.sleep(0.2 / count)
 threading.Event().wait()
 """
-STYLES = {"keeps": 1, "after-error": 3, "always": 2, "pool": 3, "named": 2}
+STYLES = {"keeps": 1, "after-error": 3, "always": 2, "alone": 1, "pool": 3, "named": 2}
 
 
 class Drill(unittest.TestCase):
@@ -68,8 +69,10 @@ class Scaled(Drill):
                           "--for", f"{4 * self.interval + self.ttl + 3}s", "--out", f"out-{style}",
                           program=(sys.executable, "-c", USERS, style, str(STYLES[style])), seconds=3 * self.ttl)
         self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
-        failures = [float(line) for line in (self.folder / style).read_text().split()]
-        return json.loads(done.stdout)["rows"][0]["figures"]["failover"], max(failures) - min(failures)
+        times, numbers = zip(*(map(float, line.split()) for line in (self.folder / style).read_text().splitlines()))
+        if STYLES[style] == 1:  # One user keeps its answer, so no success lies between its failures.
+            self.assertEqual(len(numbers), numbers[-1] - numbers[0] + 1, style)
+        return json.loads(done.stdout)["rows"][0]["figures"]["failover"], max(times) - min(times)
 
     def test_the_failover_time_is_the_detection_and_the_ttl(self):
         with ThreadPoolExecutor(len(STYLES)) as pool:

@@ -177,9 +177,27 @@ static const char *find_doubt(const struct route53_resource *route, enum role ro
                                                    : doubt;
 }
 
+/* This is no refusal, because a template that is deployed in each Region has only one record. */
+static void report_lone_primary(struct choosing *choosing)
+{
+    const struct route53_resource *primary = NULL;
+    for (uint32_t i = 0; i < choosing->count; i++) {
+        const struct route53_resource *route = &choosing->routes[i];
+        if (has_text(route, ROUTE53_FAILOVER, "PRIMARY"))
+            primary = route;
+        else if (route53_has(route, ROUTE53_FAILOVER))
+            return;
+    }
+    if (primary != NULL)
+        report_gap(choosing, primary, 1, false,
+                   "the files have no secondary record, so the switch assumes one: make sure that "
+                   "it exists, or Route 53 never moves your users");
+}
+
 static void report_gaps(struct choosing *choosing)
 {
     const struct route53_resource *routes = choosing->routes;
+    report_lone_primary(choosing);
     for (const struct gap *gap = gaps; gap < gaps + array_len(gaps); gap++) {
         uint32_t count = 0, first = 0;
         for (uint32_t i = 0; i < choosing->count; i++)

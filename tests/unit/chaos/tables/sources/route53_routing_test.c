@@ -139,8 +139,8 @@ static void only_routed_records_and_their_checks_count(void **state)
          FAST_SETTINGS,
          {0}},
         {EXPORTED STACK(PRIMARY("!ImportValue c")), NULL, NULL, {"f:3: Other"}},
-        {STACK(CHECK("Probe", FAST) PRIMARY("abc")), NULL, FAST_SETTINGS, {"f:3: Main: "}},
-        {STACK(PRIMARY("abc")), NULL, "failover 5s", {"f:2: Main: "}},
+        {STACK(CHECK("Probe", FAST) PRIMARY("abc")), NULL, FAST_SETTINGS, {"f:3: Main: ", "count"}},
+        {STACK(PRIMARY("abc")), NULL, "failover 5s", {"f:2: Main: ", "check"}},
     };
     ASSERT_ROWS(rows);
 }
@@ -191,7 +191,8 @@ static void what_is_not_modelled_is_named(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {CHECKED(FAST), NULL, FAST_SETTINGS, {"!Probe: ", "!Main: "}},
+        {SECOND("Failover: SECONDARY, TTL: 5"), NULL, FAST_SETTINGS, {"!Probe: ", "!Main: "}},
+        {CHECKED(FAST), NULL, FAST_SETTINGS, {"f:3: Main: ", "secondary"}},
         {CHECKED("Type: CLOUDWATCH_METRIC"), NULL, "failover 5s", {"f:2: Probe: "}},
         {CHECKED("Type: CALCULATED"), NULL, "failover 5s", {"f:2: Probe: "}},
         {CHECKED("Type: RECOVERY_CONTROL"), NULL, "failover 5s", {"f:2: Probe: ", "manual"}},

@@ -264,6 +264,8 @@ void operations_file_deinit(struct operations_file *file);
 
 /* setup_check.c: of drills; nothing of other runs. A wrong set-up aborts the run. */
 void setup_check_tick(struct run *run);
+/* To be called when a phase has waited in vain. */
+void setup_check_time_out(struct run *run);
 /* Whether all operations or all calls have failed so far, so that the first phase must go on. */
 bool setup_check_awaits_success(const struct run *run);
 /* To be called when a fault is due. False: it must not begin. */

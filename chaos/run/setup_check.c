@@ -37,19 +37,20 @@ static struct attempts operations_of(const struct run *run)
                : stacks_attempts(run->cluster.stacks).of_users;
 }
 
-/* With a 503 a service says that it is not ready yet. */
-static bool is_starting(const struct run *run)
-{
-    const struct stacks_attempts seen = stacks_attempts(run->cluster.stacks);
-    return attempts_all_failed(&seen.of_users) && !seen.beyond_503 &&
-           !sandbox_has_unknown_names(run->cluster.sandbox) &&
-           door_handshake_failure(run->door) == NULL;
-}
-
 static bool has_lasted(const struct run *run, const struct attempts *attempts)
 {
     return run->loop.mono_ns >= attempts->first_failure_ns + SETUP_PATIENCE_NS &&
            attempts->last_failure_ns >= attempts->first_failure_ns + SETUP_PATIENCE_NS / 2;
+}
+
+/* With a 503 a service says that it is not ready yet, unless another cause has been seen. */
+static bool is_starting(const struct run *run)
+{
+    const struct stacks_attempts seen = stacks_attempts(run->cluster.stacks);
+    return attempts_all_failed(&seen.of_users) && !seen.beyond_503 &&
+           !has_lasted(run, door_attempts(run->door)) &&
+           !sandbox_has_unknown_names(run->cluster.sandbox) &&
+           door_handshake_failure(run->door) == NULL;
 }
 
 /* With `at_once`, failures need not have lasted. */
@@ -84,6 +85,12 @@ void setup_check_tick(struct run *run)
         }
     }
     stop_if_nothing_works(run, run->program_told);
+}
+
+void setup_check_time_out(struct run *run)
+{
+    if (is_due(run))
+        stop_if_nothing_works(run, true);
 }
 
 static void print_log(const char *path)

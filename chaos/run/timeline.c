@@ -143,6 +143,9 @@ static void act(void *context, const struct engine_action *action)
         finish(run);
         break;
     case ACTION_END_PHASE:
+        if (action->timed_out)
+            setup_check_time_out(run);
+        break;
     case ACTION_STOP_IF:
     case ACTION_FAIL:
     case ACTION_EVENT:

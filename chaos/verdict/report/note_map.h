@@ -203,8 +203,13 @@ NOTE(FAILED_BEFORE, WARNING, "Operations", "{count} operation[|s] failed before 
      "which the failover time leaves out.")
 NOTE(EARLY_FAILURES, WARNING, "Set-up",
      "Before the outage, {count} of {total} operation[|s] {name} did not succeed<: {errors,}>.")
-NOTE(TABLE_NOT_FOUND, WARNING, "Set-up", "A request named the table {table}, which its Region does "
-     "not have.< The cluster has {tables}.>", "Give your code the name that the table has here.")
+NOTE(NEVER_HEALTHY, WARNING, "Set-up", "In {regions}, each health check< of {path}> before the "
+     "outage failed.", "Correct the path, or read the service's log. If no Region is healthy, "
+     "no user moves.")
+NOTE(TABLE_NOT_FOUND, WARNING, "Set-up", "A request named the table {table}, which the cluster "
+     "does not have.< It has {tables}.>", "Give your code the name that the table has here.")
+NOTE(TABLE_NOT_IN_REGION, WARNING, "Set-up", "A request named the table {table} in a Region that "
+     "did not have it.", "Make it a global table with a replica in each Region.")
 NOTE(TABLE_UNUSED, WARNING, "Set-up", "--only-table or --judge names the table {table}, but no "
      "request used it.< The cluster has {tables}.>", "Check its name.")
 NOTE(TABLES_NOTE, WARNING, "Set-up", "{note}")

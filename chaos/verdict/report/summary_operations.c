@@ -112,7 +112,8 @@ void summary_operations(struct summary *summary)
     add_names(summary);
     note_add(summary, NOTE_FAILED_BEFORE, found->figures.failed_before);
     add_disagreements(summary);
-    note_add(summary, NOTE_LOSSES_UNTESTED, judge_only_reads(outcome));
+    note_add(summary, NOTE_LOSSES_UNTESTED,
+             judge_only_reads(outcome) && outcome->evidence->harness == NULL);
     if (found->figures.fewest_operations < OPERATIONS_ENOUGH && unrecovered == NULL &&
         (found->required || judge_has_threshold(outcome, METRIC_FAILOVER)))
         note_add(summary, NOTE_FEW_OPERATIONS, found->figures.fewest_operations);

@@ -1,10 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a drill's report says of a set-up in which something failed without any fault: the outcomes
- * of each name, and the tables that do not match. The row of a drill repeats these notes. */
+ * of each name, failed health checks, and the tables that do not match. The row of a drill repeats
+ * these notes. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
+#include "chaos/verdict/report/facts.h"
 #include "chaos/verdict/report/summary.h"
 
 enum { SETUP_ERRORS_MAX = 4, SETUP_NAMES_MAX = 8, SETUP_TABLES_MAX = 20 }; /* that are listed */
@@ -28,12 +30,17 @@ static void count_error(struct early_name *name, const struct operation *row)
     }
 }
 
+static uint64_t healthy_until_ns(const struct evidence *evidence)
+{
+    return evidence->fault_count > 0 ? evidence->faults[0].from_ns
+                                     : evidence->operations.stopped_ns;
+}
+
 /* Counts the operations that ended before the first fault, with a 4xx as a rejection. */
 static void count_early(const struct outcome *outcome, struct early_name *names)
 {
     const struct evidence *evidence = outcome->evidence;
-    uint64_t until_ns =
-        evidence->fault_count > 0 ? evidence->faults[0].from_ns : evidence->operations.stopped_ns;
+    uint64_t until_ns = healthy_until_ns(evidence);
     operations_each(row, &evidence->operations) {
         struct early_name *name = &names[outcome->operations.naming.of[row->name].name];
         if (row->end_ns >= until_ns || row->outcome == OPERATION_UNFINISHED)
@@ -67,6 +74,23 @@ static bool add_names(struct summary *summary)
         listed++;
     }
     return listed > 0;
+}
+
+static void add_never_healthy(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    unsigned passed = 0, failed = 0;
+    json_t *regions = json_array();
+    user_log_each(row, &outcome->user_log) {
+        if (row->to_ns >= healthy_until_ns(outcome->evidence))
+            continue;
+        passed |= (unsigned)(row->kind == USER_CHECK_PASSED) << row->region;
+        failed |= (unsigned)(row->kind == USER_CHECK_FAILED) << row->region;
+    }
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        if ((failed & ~passed) >> i & 1)
+            json_array_append_new(regions, text_json_new(facts_region(outcome, i)));
+    note_add(summary, NOTE_NEVER_HEALTHY, regions, outcome->scenario->service.health);
 }
 
 static json_t *list_tables(const struct evidence *evidence)
@@ -104,6 +128,18 @@ static void add_unused(struct summary *summary)
         note_add(summary, NOTE_TABLE_UNUSED, name, list_tables(outcome->evidence));
 }
 
+static void add_unfound(struct summary *summary)
+{
+    const char *unfound = summary->outcome->evidence->tally.unfound_table;
+    json_t *tables cleanup(json_decrefp) = list_tables(summary->outcome->evidence);
+    json_each(name, tables)
+        if (strcmp(json_string_value(name), unfound) == 0) {
+            note_add(summary, NOTE_TABLE_NOT_IN_REGION, unfound);
+            return;
+        }
+    note_add(summary, NOTE_TABLE_NOT_FOUND, unfound, steal(&tables));
+}
+
 void summary_setup(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
@@ -111,10 +147,10 @@ void summary_setup(struct summary *summary)
     if (!evidence->of_options || evidence->began_ns == 0)
         return;
     bool has_failures = outcome_has_operations(outcome) && add_names(summary);
+    add_never_healthy(summary);
     add_unused(summary);
     if (has_failures || evidence->fault_count == 0)
-        note_add(summary, NOTE_TABLE_NOT_FOUND, evidence->tally.unfound_table,
-                 list_tables(evidence));
+        add_unfound(summary);
     summary_events(summary, EVIDENCE_SETUP_TABLE_NOTE, NOTE_TABLES_NOTE);
 }
 

@@ -114,9 +114,9 @@ class Service(BaseHTTPRequestHandler):
     def on_put(self, table):
         self.answer(*dynamodb("UpdateItem", str(time.time()), TableName=table))
 
-    def on_swallow(self, table):
+    def on_swallow(self, table, status=200):
         dynamodb("UpdateItem", str(time.time()), TableName=table)
-        self.answer(200)
+        self.answer(int(status))
 
     def on_connect(self, host):
         """Only for the sandbox. It trusts no certificate."""

@@ -141,12 +141,31 @@ class NothingWorksMore(Drill):
         notes.one(notes.of_run(self.folder / "out"), "no_operation_works")
         self.assertRegex(done.stderr, rf"out/service-{USA}.log:\W+wrong prefix")
 
+    def test_a_503_is_no_slow_start_while_calls_are_refused(self):
+        self.stops("no_operation_works", "/swallow/other/503", options=["--health", GOOD])
+
     def test_a_slow_start_goes_on(self):
         report = self.drill(PASS, "/status/503", f"10={GOOD}")
         self.assertGreater(notes.one(report, "early_failures")["count"], 20)
 
 
+class EndlessStart(Drill):
+    def test_it_is_a_wrong_set_up_after_its_minute(self):
+        notes.one(self.drill(ERROR, "/status/503"), "no_operation_works")
+        self.assertGreater(self.table["rows"][0]["seconds"], 59)
+
+
 class SomethingWorks(Drill):
+    def test_the_health_check_has_a_wrong_path(self):
+        report = self.drill(UNKNOWN, GOOD, options=["--health", "/status/404"])
+        self.shows(notes.one(report, "never_healthy", regions=[USA, EUROPE], path="/status/404"))
+
+    def test_a_table_is_only_in_another_region(self):
+        options = ["--regions", f"{EUROPE},{USA}", "--lose", EUROPE, "--parameters", f"AWS::Region={USA}"]
+        report = self.drill(PASS, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
+                            options=options)
+        self.shows(notes.one(report, "table_not_in_region", table="carts"))
+
     def test_a_right_set_up_gets_no_word(self):
         self.drill(PASS, GOOD)
         self.assertEqual((self.table.get("setup"), self.table["rows"][0]["setup"]), (None, []))

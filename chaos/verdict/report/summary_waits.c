@@ -194,7 +194,8 @@ static bool began_in_full_stop(const struct evidence *evidence, const struct fai
     return !partial;
 }
 
-/* Names the first Region in whose outage operations failed or hung until the last second. */
+/* Names the first Region in whose outage operations failed or hung until the last second. A program
+ * must also have worked afterwards. A service need not, as its instance may be starting. */
 static const char *find_awaited_by_operations(const struct outcome *outcome)
 {
     const struct operation_figures *found = &outcome->operations;
@@ -202,7 +203,7 @@ static const char *find_awaited_by_operations(const struct outcome *outcome)
         const struct disturbance *each = &found->disturbances[i];
         if (each->kind != DISTURBANCE_STOP || !each->unrecovered || each->regions == 0 ||
             each->troubled_ns == 0 || failover_is_pause(each->troubled_ns, each->to_ns) ||
-            found->figures.last_success_ns < each->to_ns)
+            (found->figures.last_success_ns < each->to_ns && !outcome_has_service(outcome)))
             continue;
         const struct failover_outage span = {each->from_ns, each->to_ns,
                                              .region = (uint8_t)__builtin_ctzll(each->regions)};
@@ -271,7 +272,7 @@ void summary_waits(struct summary *summary, bool struck)
         note_add(summary, NOTE_FAILOVER_ENDLESS);
     else
         note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time),
-                 outcome_is_estimate(outcome));
+                 outcome_is_estimate(outcome) && (time.least > 0 || isfinite(time.most)));
     note_add(summary,
              outcome->worst_outage.conduct == FAILOVER_MOVED ? NOTE_WAITED_FOR_RETURN
                                                              : NOTE_DID_NOT_FAIL_OVER,

@@ -81,7 +81,7 @@ struct recovery_figures {
 
 /* The operations have their chosen names, and none is OPERATION_LEFT. */
 struct recovery_history {
-    struct operation *rows;
+    struct operation *rows; /* never NULL */
     uint32_t count;
     struct disturbance *disturbances;
     uint32_t disturbance_count;

@@ -93,7 +93,9 @@ class Steps(Case):
     def test_a_step_runs_like_the_program_and_outlasts_it(self):
         self.play(PASS, {"run": "pwd; env"}, {"for": "1ms", "run": ["sh", "-c", 'sleep 1; echo "$0" >&2', "a; $b"]},
                   workload={"exec": "pwd; env"}, expect={"writes": 0})
-        self.assertEqual(self.read("out/step-1.log"), self.read("out/exec.log"))
+        of_step, of_program = (set(self.read(f"out/{name}.log").splitlines()) for name in ("step-1", "exec"))
+        self.assertLess(of_step, of_program)
+        self.assertEqual([line.partition("=")[0] for line in of_program - of_step], ["TIDEMARK_OPERATIONS"])
         self.assertEqual(self.read("out/step-2.log"), "a; $b\n")
 
     def test_all_reports_show_the_step(self):

@@ -262,7 +262,7 @@ bool operations_file_has_success(struct run *run, uint64_t since_ns);
 void operations_file_conclude(struct run *run);
 void operations_file_deinit(struct operations_file *file);
 
-/* setup_check.c: of drills; nothing of other runs. A wrong set-up aborts the run. */
+/* setup_check.c: aborts a drill whose set-up is wrong. In other runs it does nothing. */
 void setup_check_tick(struct run *run);
 /* To be called when a phase has waited in vain. */
 void setup_check_time_out(struct run *run);

@@ -33,9 +33,9 @@ bool door_keep_journal(struct door *door, const struct journal_config *config, s
 void door_count_in_detail(struct door *door, const char *const *tables, uint32_t table_count);
 /* The program's requests that have a row in the journal, or will have one when they end. */
 uint64_t door_recorded(const struct door *door);
-/* Whether any of them was done, and when others were refused. */
+/* Whether any of those requests has worked, and when the first and the last were refused. */
 const struct attempts *door_attempts(const struct door *door);
-/* Why a client's TLS handshake has first failed. NULL: none has. */
+/* The reason of the first TLS handshake that failed. NULL: none has. */
 const char *door_handshake_failure(const struct door *door);
 /* Lends `visit` a row for each request that is under way, as if it ended now without an answer. */
 void door_visit_under_way(const struct door *door, uint64_t now_ns,

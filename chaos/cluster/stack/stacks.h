@@ -57,7 +57,7 @@ struct stack {
 };
 
 struct stacks_attempts {
-    struct attempts of_users; /* a 4xx has not worked */
+    struct attempts of_users; /* a 4xx counts as a failure here */
     bool beyond_503;          /* some request got anything but a 503 */
 };
 

@@ -70,7 +70,7 @@ void comparison_mark_estimates(const json_t *rows, json_t **remarks)
     }
 }
 
-/* All runs have the same set-up, so the first that has seen a fault in it speaks for all. */
+/* Takes the lines on the set-up from the first row that has any, as all runs share one set-up. */
 static void add_setup(json_t *comparison)
 {
     json_each(row, json_object_get(comparison, "rows")) {

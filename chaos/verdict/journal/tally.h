@@ -61,7 +61,7 @@ struct journal_tally {
     uint64_t denied; /* those of them that a policy did not allow */
     char mistake[TALLY_REFUSAL_MAX];
     enum api_error mistake_error;
-    char unfound_table[TABLE_NAME_MAX + 1]; /* the first that one of them alone named in vain */
+    char unfound_table[TABLE_NAME_MAX + 1]; /* the first table that a request did not find */
     struct tally_unknown unknown_regions, unknown_services;
     uint64_t asked_id_set;                       /* the Regions that got a request of any kind */
     uint64_t ignored_headers[WORK_HEADER_COUNT]; /* requests with a bad value of each */

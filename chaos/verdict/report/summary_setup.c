@@ -93,14 +93,14 @@ static void add_never_healthy(struct summary *summary)
     note_add(summary, NOTE_NEVER_HEALTHY, regions, outcome->scenario->service.health);
 }
 
-static json_t *list_tables(const struct evidence *evidence)
+static json_t *list_tables(const struct evidence *evidence, size_t count_max)
 {
     json_t *names = json_array(), *seen cleanup(json_decrefp) = json_object();
     for (uint32_t i = 0; i < evidence->table_count + evidence->unjudged.table_count; i++) {
         const char *name = i < evidence->table_count
                                ? evidence->tables[i].name
                                : evidence->unjudged.tables[i - evidence->table_count].name;
-        if (json_object_get(seen, name) == NULL && json_array_size(names) < SETUP_TABLES_MAX &&
+        if (json_object_get(seen, name) == NULL && json_array_size(names) < count_max &&
             json_object_set(seen, name, json_true()) == 0)
             json_array_append_new(names, text_json_new(name));
     }
@@ -125,19 +125,21 @@ static void add_unused(struct summary *summary)
     for (uint32_t i = 0; i < scenario->expect.count; i++)
         note_if_unused(outcome, scenario->expect.at[i].table, unused);
     json_each_member(name, ignored, unused)
-        note_add(summary, NOTE_TABLE_UNUSED, name, list_tables(outcome->evidence));
+        note_add(summary, NOTE_TABLE_UNUSED, name,
+                 list_tables(outcome->evidence, SETUP_TABLES_MAX));
 }
 
 static void add_unfound(struct summary *summary)
 {
-    const char *unfound = summary->outcome->evidence->tally.unfound_table;
-    json_t *tables cleanup(json_decrefp) = list_tables(summary->outcome->evidence);
+    const struct evidence *evidence = summary->outcome->evidence;
+    const char *unfound = evidence->tally.unfound_table;
+    json_t *tables cleanup(json_decrefp) = list_tables(evidence, SIZE_MAX);
     json_each(name, tables)
         if (strcmp(json_string_value(name), unfound) == 0) {
             note_add(summary, NOTE_TABLE_NOT_IN_REGION, unfound);
             return;
         }
-    note_add(summary, NOTE_TABLE_NOT_FOUND, unfound, steal(&tables));
+    note_add(summary, NOTE_TABLE_NOT_FOUND, unfound, list_tables(evidence, SETUP_TABLES_MAX));
 }
 
 void summary_setup(struct summary *summary)

@@ -61,8 +61,8 @@ static bool lacks_replica(const struct evidence *evidence, const char *id, uint8
     return false;
 }
 
-/* Warns of the first write that this stop has moved to a table without a replica in its Region. A
- * table whose name only other Regions wrote before is theirs alone, and no part of the failover. */
+/* Warns if writes during this stop went to a table that has no replica in the stopped Region. Skips
+ * a table that only other Regions wrote before the stop, because those writes did not move. */
 static void add_foreign_table(struct summary *summary, const struct evidence_fault *stop)
 {
     const struct outcome *outcome = summary->outcome;

@@ -40,8 +40,10 @@ while True:
 GOOD = "/put/orders"
 
 
-def plain_table(name):
-    return {"Resources": {"Table": {"Type": "AWS::Serverless::SimpleTable", "Properties": {"TableName": name}}}}
+def plain_table(*names):
+    return {"Resources": {f"Table{index or ''}": {"Type": "AWS::Serverless::SimpleTable",
+                                                  "Properties": {"TableName": name}}
+                          for index, name in enumerate(names)}}
 
 
 class Drill(unittest.TestCase):
@@ -144,6 +146,9 @@ class NothingWorksMore(Drill):
     def test_a_503_is_no_slow_start_while_calls_are_refused(self):
         self.stops("no_operation_works", "/swallow/other/503", options=["--health", GOOD])
 
+    def test_reads_of_the_health_check_make_no_program_that_only_reads(self):
+        notes.none(self.stops("no_operation_works", "/status/404", options=["--health", "/get/a"]), "losses_untested")
+
     def test_a_slow_start_goes_on(self):
         report = self.drill(PASS, "/status/503", f"10={GOOD}")
         self.assertGreater(notes.one(report, "early_failures")["count"], 20)
@@ -162,9 +167,9 @@ class SomethingWorks(Drill):
 
     def test_a_table_is_only_in_another_region(self):
         options = ["--regions", f"{EUROPE},{USA}", "--lose", EUROPE, "--parameters", f"AWS::Region={USA}"]
-        report = self.drill(PASS, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
-                            options=options)
-        self.shows(notes.one(report, "table_not_in_region", table="carts"))
+        many = plain_table(*(f"table{number}" for number in range(10, 35)))  # more than a note lists
+        report = self.drill(PASS, GOOD, "/put/table34", tables=[TABLES, self.save("t.json", many)], options=options)
+        self.shows(notes.one(report, "table_not_in_region", table="table34"))
 
     def test_a_right_set_up_gets_no_word(self):
         self.drill(PASS, GOOD)
@@ -201,6 +206,11 @@ class Instances(Drill):
         report = self.drill(PASS, GOOD, service=self.at_second_start("sleep 600"), options=["--after", "8s"])
         notes.one(report, "instance_not_back", region=USA)
         self.assertEqual(self.table["conclusion"], "warning")
+
+    def test_users_who_stay_did_not_fail_over_even_if_it_never_returns(self):
+        report = self.drill(UNKNOWN, GOOD, service=self.at_second_start("sleep 600"),
+                            options=["--routing", "policy=manual"])
+        notes.one(report, "did_not_fail_over", region=USA)
 
     def crashing_in(self, code, region):
         """The Region's first instance ends once the outage has begun."""

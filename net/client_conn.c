@@ -138,6 +138,8 @@ static int head_complete(struct http_parser *parser)
 static int body_piece(struct http_parser *parser, const char *at, size_t len)
 {
     struct client_conn *conn = parser->data;
+    if (conn->request->drops_body)
+        return 0;
     if (conn->body.len + len > conn->client->config.answer_bytes_max) {
         conn->failure = "the answer is too long";
         return -1;

@@ -24,6 +24,10 @@ enum { LOOP_SCRATCH_BYTES = 65536, LOOP_SPARES_MAX = 32, LOOP_SPARE_BYTES_MAX = 
 
 enum { LOOP_SPIN_NS = 150 * 1000, LOOP_SPIN_SKIPS_MAX = 4096 };
 
+/* A connection's first read sets up its protocol. A loop with short rounds spreads a crowd of new
+ * connections over several rounds, in which the older ones are served too. */
+enum { LOOP_FIRST_READS_MAX = 16 };
+
 enum { LOOP_TRIM_BYTES_MIN = 8 << 20, LOOP_TRIM_MS = 1000 };
 
 /* How spinning has fared with one kind of input. Zero at first. */
@@ -90,6 +94,12 @@ static inline void loop_refresh_time(struct loop *loop)
 static inline void loop_expect_input(struct loop *loop, struct loop_spin *spin)
 {
     loop->spin = spin;
+}
+
+/* For a task: whether this round has left new connections unread. */
+static inline bool loop_has_unread_connections(const struct loop *loop)
+{
+    return loop->first_reads > LOOP_FIRST_READS_MAX;
 }
 
 void loop_task_init(struct loop_task *task, void (*run)(struct loop_task *task));

@@ -21,9 +21,6 @@
 enum { READS_MAX = 32 };
 /* A loop with short rounds takes no more bytes than this. */
 enum { SHORT_READ_BYTES_MAX = 128 << 10 };
-/* A connection's first read sets up its protocol. Such a loop spreads a crowd of new connections
- * over several rounds, in which the older ones are served too. */
-enum { SHORT_FIRST_READS_MAX = 16 };
 enum { WRITE_BYTES_MAX = 512 << 10 }; /* of one system call */
 
 /* -1 without a socket, which every system call refuses. */
@@ -259,7 +256,7 @@ static void on_readable(uv_stream_t *stream, ssize_t status, const uv_buf_t *run
     struct tcp *tcp = container_of(stream, struct tcp, handle);
     check(status == UV_ENOBUFS);
     if (!tcp->has_read && tcp->loop->short_rounds &&
-        ++tcp->loop->first_reads > SHORT_FIRST_READS_MAX)
+        ++tcp->loop->first_reads > LOOP_FIRST_READS_MAX)
         return; /* the next round finds it readable again */
     tcp->has_read = true;
     size_t left = tcp->loop->short_rounds ? SHORT_READ_BYTES_MAX : SIZE_MAX;

@@ -82,10 +82,8 @@ static bool has_ending(const char *name, const char *const *endings)
     return false;
 }
 
-/* The paths of the folder's entries that have one of the endings, in order. Hidden entries are left
- * out. NULL: `error` says why. */
-static json_t *list_folder(struct table_plans *plans, const char *folder,
-                           const char *const *endings, struct buf *error)
+json_t *sources_list_folder(struct table_plans *plans, const char *folder,
+                            const char *const *endings, struct buf *error)
 {
     struct dirent **entries;
     int count = scandir(folder, &entries, NULL, alphasort);
@@ -141,7 +139,8 @@ static bool read_table_file(struct table_plans *plans, const char *path, const j
     struct buf text cleanup(buf_deinit) = {0};
     const json_t *known = json_object_get(stacks, name_of(path));
     const struct table_stack stack = {json_get_text(known, "name"), json_get_text(known, "region"),
-                                      known != NULL, known != NULL && of_folder};
+                                      known != NULL, known != NULL && of_folder,
+                                      .may_be_foreign = of_folder && stacks == NULL};
     return read_or_recall(plans, path, &text, error) &&
            table_file_read(plans, path, buf_view(&text), &stack, error);
 }
@@ -184,7 +183,7 @@ static bool read_table_folder(struct table_plans *plans, const char *named, stru
         struct cdk_manifest manifest = {.of_stage = i > 0 || cdk_is_stage(folder)};
         if (cdk && !cdk_read_manifest(plans, folder, &manifest, folders, error))
             return false;
-        const json_t *paths = list_folder(plans, folder, cdk ? of_cdk : of_all, error);
+        const json_t *paths = sources_list_folder(plans, folder, cdk ? of_cdk : of_all, error);
         good = paths != NULL;
         for (size_t j = 0; j < json_array_size(paths); j++)
             good &= read_of_folder(plans, text_at(paths, j), &manifest, error);
@@ -235,8 +234,11 @@ static bool read_tables(struct table_plans *plans, const json_t *paths, struct b
     if (!good || makes_something(plans))
         return good;
     buf_append_bytes(error, plans_summarize_notes(plans)); /* they tell what was left out */
-    for (size_t i = 0; i < json_array_size(paths); i++)
+    for (size_t i = 0; i < json_array_size(paths); i++) {
         buf_printf(error, "%s: defines no table\n", text_at(paths, i));
+        if (plans->texts == NULL && is_of_kind(text_at(paths, i), S_IFDIR))
+            sources_advise_project(plans, text_at(paths, i), error);
+    }
     if (plans->false_condition != NULL)
         buf_printf(error, "%s\n", plans->false_condition);
     return false;
@@ -283,7 +285,7 @@ static const char *find_export(struct table_plans *plans, const char *folder, st
     static const char *const any[] = {"", NULL};
     const char *above = sources_join(plans, folder, "AWSDynamoDB"), *found = folder;
     above = is_of_kind(above, S_IFDIR) ? above : folder;
-    const json_t *paths = list_folder(plans, above, any, error);
+    const json_t *paths = sources_list_folder(plans, above, any, error);
     for (size_t i = 0; i < json_array_size(paths); i++) {
         if (!sources_is_file(sources_join(plans, text_at(paths, i), "manifest-summary.json")))
             continue;
@@ -327,11 +329,12 @@ static bool add_item_folder(struct table_plans *plans, const char *named, json_t
     bool export = sources_is_file(summary);
     if (export && !read_summary(summary, promised, error))
         return false;
-    json_t *paths =
-        list_folder(plans, export || is_of_kind(data, S_IFDIR) ? data : folder, endings, error);
-    const json_t *all = paths && !export
-                            ? list_folder(plans, folder, (const char *const[]){"", NULL}, error)
-                            : NULL;
+    json_t *paths = sources_list_folder(plans, export || is_of_kind(data, S_IFDIR) ? data : folder,
+                                        endings, error);
+    const json_t *all =
+        paths && !export
+            ? sources_list_folder(plans, folder, (const char *const[]){"", NULL}, error)
+            : NULL;
     for (size_t i = 0; i < json_array_size(all); i++)
         if (is_of_kind(text_at(all, i), S_IFDIR) && strcmp(text_at(all, i), data) != 0)
             plans_note_at(plans, text_at(all, i), 1, "--items",
@@ -443,12 +446,15 @@ bool sources_read(const struct table_sources *sources, struct table_plans *plans
         bool idle = json_array_size(sources->items) + json_array_size(sources->parameters) == 0;
         if (!idle)
             buf_printf(error, "--items and --parameters need a file of tables\n");
+        else if (sources->replicate != 0)
+            return text_fail(error, "--replicate needs a file of tables: add --tables\n");
         return idle;
     }
     bool all_read = read_with_parameters(sources, plans, error);
     bool good = parameters_check(plans, all_read, error);
     if (!all_read)
         return false;
+    good &= sources_replicate(plans, sources->replicate, error);
     for (size_t i = 0; i < json_array_size(sources->items); i++)
         good &= assign_items(plans, text_at(sources->items, i), error);
     for (struct table_plan *plan = plans->first; plan != NULL; plan = plan->next)

@@ -311,8 +311,55 @@ static void read_document(struct reader *reader, struct template_scope *scope,
                     "`terraform show -json`");
 }
 
-bool table_file_read(struct table_plans *plans, const char *file, struct bytes text,
-                     const struct table_stack *stack, struct buf *error)
+/* ---- Files of other kinds ---- */
+
+/* Whether read_document would take the node for tables, rightly or with mistakes. */
+static bool is_about_tables(const struct node *node)
+{
+    static const char *const keys[] = {"Resources",        "TemplateBody", "Table",
+                                       "TableDescription", "TableName",    "KeySchema",
+                                       "KeyAttributes",    "DataModel"};
+    for (const struct node *at = node->first; node->kind == NODE_LIST && at != NULL; at = at->next)
+        if (is_about_tables(at))
+            return true;
+    for (size_t i = 0; i < array_len(keys); i++)
+        if (node_find(node, keys[i]) != NULL)
+            return true;
+    return serverless_is(node) || terraform_is(node);
+}
+
+static bool mentions(struct bytes text, const char *word)
+{
+    return text.len > 0 && memmem(text.at, text.len, word, strlen(word)) != NULL;
+}
+
+/* Whether a file that was refused is of another kind, such as a package.json. If it mentions
+ * tables, it is rather a template with a mistake, and to skip it would hide that. */
+static bool is_foreign(struct bytes text)
+{
+    static const char *const words[] = {"AWS::DynamoDB", "::SimpleTable", "KeySchema",
+                                        "KeyAttributes", "aws_dynamodb"};
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct buf ignored cleanup(buf_deinit) = {0};
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count;
+    for (size_t i = 0; i < array_len(words); i++)
+        if (mentions(text, words[i]))
+            return false;
+    if (text.len > TABLE_FILE_BYTES_MAX ||
+        !document_parse(&arena, "", text, DOCUMENT_FULL | DOCUMENT_LARGE | DOCUMENT_REPEATS,
+                        documents, &count, &ignored))
+        return !mentions(text, "Resources") && !mentions(text, "resources:");
+    for (uint32_t i = 0; i < count; i++)
+        if (is_about_tables(documents[i]))
+            return false;
+    return true;
+}
+
+/* ---- The whole file ---- */
+
+static bool read_file(struct table_plans *plans, const char *file, struct bytes text,
+                      const struct table_stack *stack, struct buf *error)
 {
     if (text.len > TABLE_FILE_BYTES_MAX) {
         buf_printf(error,
@@ -353,4 +400,19 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
     if (reader.errors == 0 && template_exhausted(&scope))
         reader_fail(&reader, documents[0], TEMPLATE_EXHAUSTED);
     return reader.errors == 0;
+}
+
+bool table_file_read(struct table_plans *plans, const char *file, struct bytes text,
+                     const struct table_stack *stack, struct buf *error)
+{
+    const size_t told_before = error->len;
+    if (read_file(plans, file, text, stack, error))
+        return true;
+    if (stack == NULL || !stack->may_be_foreign || !is_foreign(text))
+        return false;
+    const char *slash = strrchr(file, '/');
+    error->len = told_before;
+    plans_note_at(plans, file, 1, slash != NULL ? slash + 1 : file,
+                  "skipped: this is no file of tables");
+    return true;
 }

@@ -14,7 +14,8 @@ enum { TABLE_FILE_BYTES_MAX = 16 << 20 }; /* CloudFormation takes 1 MB */
 struct table_stack {
     const char *name, *region;
     bool of_cdk;
-    bool with_nested; /* its nested templates are read too */
+    bool with_nested;    /* its nested templates are read too */
+    bool may_be_foreign; /* it was found in a folder, so a file of another kind only gets a note */
 };
 
 /* Adds the file's tables, which may be none. `stack` may be NULL. False: each line of `error` is

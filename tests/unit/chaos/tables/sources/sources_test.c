@@ -435,7 +435,7 @@ static void a_project_is_refused_with_the_file_to_name(void **state)
     (void)state;
     assert_int_equal(mkdir("shop", 0700), 0);
     write_file("shop/serverless.yml", bytes_literal("{service: a, provider: {}}"), false);
-    write_file("shop/seed.json", bytes_literal("{\"Items\": []}"), false);
+    write_file("shop/seed.json", bytes_literal("{\"Items\": [\"KeySchema\"]}"), false);
     assert_tables(
         "shop", NULL,
         "shop/seed.json:1: these are items: give the file with --items TABLE=PATH\n"

@@ -82,19 +82,24 @@ static int key_of(const struct option_row *rows, size_t index)
 /* argp's form of the table. An abbreviation is a hidden option with the key of its row. */
 static void translate(const struct option_row *rows, struct argp_option ret[OPTION_ROWS_MAX])
 {
-    size_t count = count_rows(rows), end = count;
-    check(count < OPTION_ROWS_MAX);
+    size_t count = count_rows(rows), end = 0;
     for (size_t i = 0; i < count; i++) {
         const struct option_row *row = &rows[i];
         int key = row->name != NULL ? key_of(rows, i) : 0;
         int flags = row->kind == OPTION_REFUSED ? OPTION_HIDDEN | OPTION_ARG_OPTIONAL : 0;
         flags |= row->optional ? OPTION_ARG_OPTIONAL : 0;
         flags |= row->hidden ? OPTION_HIDDEN : 0;
-        ret[i] = (struct argp_option){row->name, key, row->value, flags, row->help, row->group};
+        check(end + 2 < OPTION_ROWS_MAX);
+        ret[end++] = (struct argp_option){row->name, key, row->value, flags, row->help, row->group};
+        if (row->alias != NULL)
+            ret[end++] = (struct argp_option){row->alias, .flags = OPTION_ALIAS};
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct option_row *row = &rows[i];
         for (size_t j = 0; j < OPTION_ABBREVIATIONS_MAX && row->abbreviations[j] != NULL; j++) {
             check(end + 1 < OPTION_ROWS_MAX);
-            ret[end++] = (struct argp_option){row->abbreviations[j], key,  row->value,
-                                              OPTION_HIDDEN,         NULL, 0};
+            ret[end++] = (struct argp_option){
+                row->abbreviations[j], key_of(rows, i), row->value, OPTION_HIDDEN, NULL, 0};
         }
     }
     ret[end] = (struct argp_option){0};
@@ -142,42 +147,53 @@ void option_refuse(const struct argp_state *state, enum refusal refusal, const c
     argp_error(state, "%s", message);
 }
 
-static void take(const struct option_row *row, void *member, char *value, struct argp_state *state)
+bool option_take(const struct option_row *row, void *arguments, const char *value,
+                 struct buf *error)
 {
+    void *member = (char *)arguments + row->offset;
     switch (row->kind) {
     case OPTION_TEXT:
         *(const char **)member = value;
-        return;
+        return true;
     case OPTION_TRUTH:
         *(bool *)member = true;
-        return;
+        return true;
     case OPTION_NUMBER:
-        if (!option_number(value, row->low, row->high, member))
-            option_refuse(state, REFUSAL_BAD_VALUE,
-                          "--%s: expected a whole number from %llu to %llu, came '%s'", row->name,
-                          (unsigned long long)row->low, (unsigned long long)row->high, value);
-        return;
+        return option_number(value, row->low, row->high, member) ||
+               text_fail(error, "--%s: expected a whole number from %llu to %llu, came '%s'",
+                         row->name, (unsigned long long)row->low, (unsigned long long)row->high,
+                         value);
     case OPTION_LIST: {
         char *list cleanup(text_release) = *(char **)member;
         *(char **)member = list == NULL ? xstrdup(value) : text_new("%s,%s", list, value);
-        return;
+        return true;
     }
     case OPTION_ARRAY:
     case OPTION_URLS:
     case OPTION_COMMANDS:
         option_append(member, value, strlen(value));
-        return;
+        return true;
     case OPTION_PAIRS: {
         json_t **pairs = member;
         *pairs = *pairs != NULL ? *pairs : json_array();
         json_array_append_new(*pairs, json_pack("[so]", row->name, json_string_nocheck(value)));
-        return;
+        return true;
     }
     case OPTION_REFUSED:
-        option_refuse(state, REFUSAL_BAD_OPTION, "%s", row->help);
-        return;
+        return text_fail(error, "%s", row->help);
     }
     unreachable();
+}
+
+static void take(const struct option_row *row, void *arguments, char *value,
+                 struct argp_state *state)
+{
+    struct buf error cleanup(buf_deinit) = {0};
+    if (row->take != NULL)
+        row->take(arguments, value, state);
+    else if (!option_take(row, arguments, value, &error))
+        option_refuse(state, row->kind == OPTION_REFUSED ? REFUSAL_BAD_OPTION : REFUSAL_BAD_VALUE,
+                      "%s", buf_text(&error));
 }
 
 static void take_word(const struct parsing *parsing, const char *value, struct argp_state *state)
@@ -207,10 +223,8 @@ static error_t parse(int key, char *value, struct argp_state *state)
     for (size_t i = 0; rows[i].help != NULL; i++) {
         if (key_of(rows, i) != key)
             continue;
-        if (rows[i].take != NULL)
-            rows[i].take(parsing->arguments, value, state);
-        else
-            take(&rows[i], (char *)parsing->arguments + rows[i].offset, value, state);
+        parsing->words->given[i] = true;
+        take(&rows[i], parsing->arguments, value, state);
         return 0;
     }
     return ARGP_ERR_UNKNOWN;
@@ -296,7 +310,7 @@ void option_parse(const struct option_command *command, int argc, char **argv, v
         if (row->name != NULL && row->kind == OPTION_TRUTH && strcmp(row->name, "json") == 0)
             json = row;
     }
-    ret_words->count = 0;
+    *ret_words = (struct option_words){0};
     argp_err_exit_status = EXIT_USAGE;
     argv[0] = (char *)(uintptr_t)command->name; /* it is only printed */
     terminal_set_json(json != NULL && has_json_word(json, argc, argv));

@@ -42,6 +42,8 @@ struct option_row {
     uint64_t low, high, initial; /* of a number */
     /* Abbreviations that a release took, and that later options would make ambiguous. */
     const char *abbreviations[OPTION_ABBREVIATIONS_MAX];
+    const char *alias; /* a second name, which the help shows too */
+    const char *key;   /* in a file, if that is not the name with _ for -; "": it has none */
     char letter;
     bool optional; /* its value may be left out; `take` then gets NULL */
     bool hidden;   /* the help does not list it */
@@ -58,6 +60,7 @@ struct option_row {
 struct option_words { /* the arguments that are no options */
     const char *at[OPTION_WORDS_MAX];
     int count;
+    bool given[OPTION_ROWS_MAX]; /* by the index of each option's row */
 };
 
 struct option_command {
@@ -73,6 +76,9 @@ struct option_command {
 /* Fills arguments and words, or ends the process: after help, or with EXIT_USAGE. */
 void option_parse(const struct option_command *command, int argc, char **argv, void *arguments,
                   struct option_words *ret_words);
+/* Gives a row without `take` one value, which a text borrows. False: `error` says why not. */
+bool option_take(const struct option_row *row, void *arguments, const char *value,
+                 struct buf *error);
 /* For a row's `take`: prints the message, and ends the process with EXIT_USAGE. */
 void option_refuse(const struct argp_state *state, enum refusal refusal, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

@@ -586,7 +586,7 @@ const struct command command_table[] = {
              {"check", "COMMAND", "A shell command that must pass after each run, once all is "
               "healed", MEMBER(explore.check)},
              {"replay", "STORY", "Run only this story, and show the program's output",
-              MEMBER(explore.replay)},
+              MEMBER(explore.replay), .abbreviations = {"rep", "repl"}},
              {"accept", "FILE", "Findings that do not fail the search; the output has their lines",
               MEMBER(explore.accept)},
              {"write-accept", "FILE", "As --accept, and add the new findings to FILE, so that the "

@@ -5,9 +5,15 @@
 /* `tidemark drill` takes a Region away from a program. It writes a scenario for each outage, and
  * runs it as `tidemark chaos run` does. */
 
+#include "chaos/cli/command.h"
 #include "chaos/cli/thresholds.h"
 #include "chaos/cluster/config/config_scenario.h"
 #include "chaos/run/compare/series.h"
+
+#define DRILL_FILE "tidemark.yaml"
+
+/* Prints a refusal, and is false. A function that fills `error` leaves the code to its caller. */
+#define drill_refuse(refusal, ...) (terminal_refuse(refusal, __VA_ARGS__), false)
 
 enum drill_move { DRILL_MAY_STAY, DRILL_MUST_MOVE, DRILL_STRONG_MUST_MOVE };
 
@@ -38,15 +44,59 @@ struct drill_plan {
     bool of_home;                      /* a rule makes the Region a home */
     bool has_strong;                   /* a strong table must leave the Region */
     const char *check, *check_timeout; /* may be NULL */
+    const char *setup, *setup_timeout; /* may be NULL */
     bool files_have_routing;
+    json_t *table_names;               /* a sentence that names the files' tables; may be NULL */
     const char *before, *down, *after; /* the last two may be NULL until drill_fit_times */
     struct phrase default_down, default_after;
     uint64_t seed;
     struct thresholds thresholds;
     bool routed;
-    json_t *tables;  /* that the thresholds are about, where they can be; NULL: all */
-    json_t *program; /* its words */
+    json_t *tables;             /* that the thresholds are about, where they can be; NULL: all */
+    json_t *program;            /* its words; none if there are requests */
+    json_t *requests, *headers; /* may be NULL */
+    const char *rate;           /* may be NULL */
 };
+
+/* The cluster's file. It is read only once, because it may be a pipe. */
+struct drill_file {
+    const char *path; /* NULL: there is none */
+    struct buf text;
+    struct arena arena;
+    const struct node *section; /* `drill`; may be NULL */
+};
+
+struct drill_arguments {
+    struct drill_plan plan;
+    struct drill_file file;
+    struct command_request cluster;
+    const char *cluster_file, *homes, *out, *regions, *health;
+    char *routing, *allowed_ports, *replicate;
+    json_t *services, *thresholds, *variables;
+    struct table_sources sources;
+    struct publish publish;
+    const struct row_outage *outages[DRILL_OUTAGE_COUNT];
+    uint32_t outage_count;
+    uint64_t jobs, repeat;
+    char *warning; /* of the default routing; may be NULL */
+    bool print, json, quiet, realistic, sandbox;
+};
+
+/* drill_options.c. False: `error` says why, or is empty if the refusal has been printed. */
+extern const struct option_row drill_options[];
+bool drill_read_arguments(int argc, char **argv, struct drill_arguments *arguments,
+                          struct buf *error);
+void drill_arguments_deinit(struct drill_arguments *arguments);
+
+/* drill_file.c. `given` says which rows of drill_options the command line has. */
+/* Reads plan.file, and the other options from its section. False: it has printed a refusal. */
+bool drill_file_read(struct drill_arguments *arguments, const bool *given);
+/* If the error begins with "--OPTION: " and the file gave that value, names its line instead. */
+void drill_file_locate(struct drill_file *file, const bool *given, struct buf *error);
+
+/* drill_cluster.c. False: `error` says why. */
+bool drill_copy_cluster(const struct command_request *cluster, struct config *config,
+                        struct buf *error);
 
 /* drill_scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
 void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,

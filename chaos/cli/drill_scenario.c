@@ -200,10 +200,15 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
     put(",\n  \"service\": ", json_incref(json_object_get(plan->parts, "service")), to);
     put(",\n  \"homes\": ", json_incref(json_object_get(plan->parts, "homes")), to);
     put(",\n  \"workload\": ",
-        json_pack("{s:O, s:s*, s:o*, s:O*, s:O*}", "exec", plan->program, "units", plan->units,
+        json_pack("{s:O*, s:O*, s:O*, s:s*, s:s*, s:o*, s:O*, s:O*}", "exec",
+                  plan->requests == NULL ? plan->program : NULL, "requests", plan->requests,
+                  "headers", plan->headers, "rate", plan->rate, "units", plan->units,
                   "must_recover", plan->no_failover ? NULL : json_true(), "no_failover",
                   plan->no_failover_tables, "tables", plan->only_tables),
         to);
+    put(",\n  \"env\": ", json_incref(json_object_get(plan->parts, "env")), to);
+    put(",\n  \"setup\": ", json_string(plan->setup), to);
+    put(",\n  \"setup_timeout\": ", json_string(plan->setup_timeout), to);
     put(",\n  \"phases\": [\n    ", start_of(plan), to);
     put(next_phase, json_pack("{s:s, s:o}", "name", "before", "for", before_of(plan, seed)), to);
     if (outage->earlier_fault != NULL)

@@ -23,8 +23,29 @@ static bool has_replica(const struct table_plan *table, uint16_t region)
     return false;
 }
 
+enum { NAMED_TABLES_MAX = 20 };
+
+/* Names the tables with their Regions. The user may not know the names, as the CDK makes them up.
+ */
+static json_t *name_tables(const struct table_plans *plans)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    const struct table_plan *table = plans->first;
+    for (uint32_t count = 0; table != NULL && count < NAMED_TABLES_MAX; table = table->next) {
+        buf_printf(&text, "%s%s", count++ > 0 ? ", " : "", table->name);
+        for (uint32_t i = 0; i < table->replica_count; i++)
+            buf_printf(&text, "%s%s", i > 0 ? ", " : " (",
+                       region_id_name(table->replicas[i].region));
+        buf_append_u8(&text, ')');
+    }
+    if (table != NULL)
+        buf_printf(&text, " and %u more", plans->count - NAMED_TABLES_MAX);
+    return text.len > 0 ? json_sprintf("%s.", buf_text(&text)) : NULL;
+}
+
 /* Puts the lost Region first, because that one is the program's AWS_REGION. */
-static bool take_regions(const struct table_plans *plans, uint16_t lost, struct config *config)
+static bool take_regions(const struct table_plans *plans, uint16_t lost, const json_t *names,
+                         struct config *config)
 {
     bool found = false;
     config->regions[0] = lost;
@@ -37,10 +58,11 @@ static bool take_regions(const struct table_plans *plans, uint16_t lost, struct 
     }
     if (found && config->region_count > 1)
         return true;
-    terminal_refuse(REFUSAL_NO_REPLICA,
-                    "no table of these files has a replica %s %s: add one, or name the cluster's "
-                    "Regions with --regions",
-                    found ? "outside" : "in", region_id_name(lost));
+    terminal_refuse(
+        REFUSAL_NO_REPLICA,
+        "no table of these files has a replica %s %s: add one, try one out with "
+        "--replicate REGION, or name the cluster's Regions with --regions. The tables are %s",
+        found ? "outside" : "in", region_id_name(lost), json_string_value(names));
     return false;
 }
 
@@ -84,19 +106,21 @@ bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config
     plans_init(&plans, takes_regions && lost != REGION_ID_NONE ? lost : config->regions[0],
                &config->accounts);
     const struct table_sources sources = {.tables = config->sources.tables,
-                                          .parameters = config->sources.parameters};
+                                          .parameters = config->sources.parameters,
+                                          .replicate = config->sources.replicate};
     if (!sources_read(&sources, &plans, &error)) {
         if (plan->outages != NULL) /* a single run reports mistakes itself */
             terminal_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
         return plan->outages == NULL;
     }
     plan->files_have_routing = plans.has_routing;
+    plan->table_names = name_tables(&plans);
     takes_regions &= plans.first != NULL;
     if (takes_regions && (plan->region == NULL || lost == REGION_ID_NONE))
         lost = plans.first->replicas[0].region;
     if (plan->region == NULL)
         plan->region = region_id_name(lost);
-    if (takes_regions && !take_regions(&plans, lost, config))
+    if (takes_regions && !take_regions(&plans, lost, plan->table_names, config))
         return false;
     note_strong(&plans, lost, plan, config);
     if (plan->outages != NULL) {

@@ -10,12 +10,13 @@
 static bool read_one(const char *option, const char *value, struct threshold *ret,
                      struct buf *error)
 {
+    const char *name = strcmp(option, "rto") == 0 ? "failover" : option;
     bool takes_time = false, takes_count = false;
     for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
         const struct metric_info *info = scenario_metric_info(metric);
         bool is_time = info->unit == METRIC_UNIT_TIME;
         uint64_t number;
-        if (info->option == NULL || strcmp(info->option, option) != 0)
+        if (info->option == NULL || strcmp(info->option, name) != 0)
             continue;
         *ret = (struct threshold){metric, value};
         if (is_time ? value_time(bytes_text(value), &number)

@@ -18,7 +18,7 @@ bool operations_file_create(struct run *run, struct buf *error)
 {
     char *path cleanup(text_release) = text_new("%s/operations.log", run->output.directory);
     (void)unlink(path); /* a process of an earlier run may still append to it */
-    if (!run_has_program(run))
+    if (run->scenario->workload.exec == NULL)
         return true;
     if (file_write(path, BYTES_NONE))
         run->operations.path = realpath(path, NULL);

@@ -193,7 +193,8 @@ static bool configure(struct run *run, struct buf *error)
     return config_set(to, "port", "0", error) && config_set(to, "control", "127.0.0.1:0", error) &&
            (from->auth == NULL || config_set(to, "auth", from->auth, error)) &&
            (from->account == NULL || config_set(to, "account", from->account, error)) &&
-           config_check(to, error) && config_load_users(to, error) && service_configure(run, error);
+           config_check(to, error) && config_load_users(to, error) &&
+           service_configure(run, error) && requests_load(run, error);
 }
 
 static bool open_cluster(struct run *run, struct buf *error)
@@ -346,6 +347,7 @@ static void close_all(struct run *run)
     if (run->workload != NULL)
         workload_free(run->workload);
     step_deinit(&run->step);
+    step_deinit(&run->setup);
     step_deinit(&run->user_check);
     uv_close((uv_handle_t *)&run->deadline, NULL);
     signals_close(&run->signals);
@@ -383,6 +385,7 @@ static void print_verdict(struct run *run, const struct buf *error)
         terminal_print_lines(buf_view(error));
         outcome->exit = OUTCOME_HARNESS;
     }
+    setup_command_print_failure(run);
     step_print_failure(run);
     setup_check_print_logs(run);
     program_conclude(run);
@@ -484,7 +487,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     run->evidence.scenario_text = bytes_copy_text(&run->evidence.arena, options->text);
     plans_init(&run->plans, run->scenario->cluster.region[0].id, &run->scenario->cluster.accounts);
     progress_init(&run->progress, options->quiet);
-    if (run_has_program(run))
+    if (run->scenario->workload.exec != NULL)
         run->program_log = text_new("%s/exec.log", options->directory);
     if (!configure(run, &error) ||
         !output_open(&run->output, options->home, options->directory, &error)) {
@@ -492,6 +495,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     } else {
         warn_of_budget(run);
         step_remove_logs(run);
+        setup_command_remove_log(run);
         user_check_remove_log(run);
         live(run);
         conclude(run);
@@ -500,6 +504,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     output_close(&run->output, options->keep_data);
     signals_release();
     operations_file_deinit(&run->operations);
+    request_list_deinit(&run->requests);
     free(run->program_log);
     free(run->journal);
     plans_deinit(&run->plans);

@@ -16,6 +16,8 @@
 #include "chaos/run/campaign/publish.h"
 #include "chaos/verdict/judge/outcome.h"
 
+#define RUN_SETUP_LOG_NAME "setup.log"
+
 struct run_options {
     struct scenario *scenario; /* as read; faults are drawn into it */
     const char *file;          /* its name, for reports */

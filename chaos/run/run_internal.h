@@ -27,6 +27,7 @@
 #include "chaos/run/run.h"
 #include "chaos/verdict/judge/evidence_course.h"
 #include "chaos/verdict/operations/operation_reader.h"
+#include "chaos/workload/sender.h"
 #include "chaos/workload/workload.h"
 
 #define RUN_SECOND_NS UINT64_C(1000000000)
@@ -52,7 +53,7 @@ enum run_stage {
     STAGE_END
 };
 
-/* The command of the current phase, or the user's check. */
+/* The command of the current phase, or the user's set-up or check. */
 enum step_state { STEP_DONE, STEP_RUNNING, STEP_FAILED, STEP_STOPPED };
 struct step {
     enum step_state state;
@@ -129,6 +130,8 @@ struct run {
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
     const char *addresses[SCENARIO_REGIONS_MAX];
     struct workload *workload;
+    struct request_list requests;
+    struct sender *sender; /* NULL: it has not begun, or has ended */
     struct table_plans plans;
     struct table_load *table_load;
     struct cluster_wait service_wait;
@@ -153,7 +156,7 @@ struct run {
     bool entered; /* what the stage begins by a tick has begun */
     struct engine engine;
     bool stepping; /* its actions are being carried out */
-    struct step step, user_check;
+    struct step step, setup, user_check;
     uint64_t journal_mark; /* of journal_seal */
     struct load load;
     struct progress progress;
@@ -202,8 +205,22 @@ void stores_end(struct run *run);
 /* service.c */
 bool service_configure(struct run *run, struct buf *error);
 bool service_open(struct run *run, struct buf *error);
-/* Makes the tables, starts the service, and then begins the phases. */
+/* Makes the tables, runs the set-up, and goes on with service_start. */
 void service_prepare(struct run *run);
+/* Starts the service, and then begins the phases. */
+void service_start(struct run *run);
+
+/* setup_command.c. It goes on with service_start once its writes have replicated. */
+void setup_command_remove_log(const struct run *run);
+void setup_command_begin(struct run *run);
+void setup_command_tick(struct run *run);
+void setup_command_print_failure(const struct run *run);
+
+/* requests.c: of workloads with requests; nothing of others. */
+bool requests_load(struct run *run, struct buf *error);
+void requests_set_running(struct run *run, bool running);
+/* Cuts off the open requests, and notes in the evidence how many were late. */
+void requests_end(struct run *run);
 
 /* stages.c */
 void stage_enter(struct run *run, enum run_stage stage);

@@ -28,6 +28,14 @@ static bool set_list(struct run *run, const char *option, const struct scenario_
     return joined.len == 0 || config_set(&run->config, option, buf_text(&joined), error);
 }
 
+static uint64_t replicate_of(const struct scenario_cluster *cluster)
+{
+    uint64_t ids = 0;
+    for (uint8_t i = 0; i < cluster->data_count; i++)
+        ids |= (uint64_t)(cluster->replicate >> i & 1) << cluster->region[i].id;
+    return ids;
+}
+
 static bool check_regions(const struct scenario_cluster *cluster, const struct table_plans *plans,
                           struct buf *error)
 {
@@ -57,6 +65,7 @@ bool run_check_tables(const struct scenario *scenario, struct buf *error)
     plans_init(&plans, cluster->region[0].id, &cluster->accounts);
     list(&cluster->tables, &sources.tables);
     list(&cluster->parameters, &sources.parameters);
+    sources.replicate = replicate_of(cluster);
     buf_append_text(&note, "note: the tables are not checked: ");
     if (sources_read(&sources, &plans, &note))
         return check_regions(cluster, &plans, error);
@@ -72,6 +81,9 @@ bool service_configure(struct run *run, struct buf *error)
     list(&cluster->tables, &sources->tables);
     list(&cluster->items, &sources->items);
     list(&cluster->parameters, &sources->parameters);
+    sources->replicate = replicate_of(cluster);
+    for (uint32_t i = 0; i < run->scenario->variables.count; i++)
+        text_list_add(&run->config.variables, "%s", run->scenario->variables.at[i]);
     if (!set_list(run, "function", &cluster->functions, error) ||
         !set_list(run, "allow-port", &cluster->allowed_ports, error) ||
         !set_list(run, "kinesis", &cluster->kinesis, error))
@@ -110,21 +122,27 @@ static void on_started(struct cluster_wait *wait, bool reached)
         run_fail(run, "%s", stacks_failure(run->cluster.stacks));
 }
 
+void service_start(struct run *run)
+{
+    if (run->cluster.stacks != NULL)
+        progress_stage(run, "starting the service");
+    run->service_wait.done = on_started;
+    stacks_start(run->cluster.stacks);
+    stacks_wait(run->cluster.stacks, &run->service_wait);
+}
+
 static void on_loaded(void *context, const char *error)
 {
     struct run *run = context;
     terminal_print_lines(plans_summarize_notes(&run->plans));
     if (run->stage != STAGE_PREPARE)
         return;
-    if (error != NULL) {
+    if (error != NULL)
         run_fail(run, "the tables could not be made: %.*s", (int)strcspn(error, "\n"), error);
-        return;
-    }
-    if (run->cluster.stacks != NULL)
-        progress_stage(run, "starting the service");
-    run->service_wait.done = on_started;
-    stacks_start(run->cluster.stacks);
-    stacks_wait(run->cluster.stacks, &run->service_wait);
+    else if (run->scenario->setup != NULL)
+        setup_command_begin(run);
+    else
+        service_start(run);
 }
 
 /* A replica of a strong table does not take over the stream of the first. */

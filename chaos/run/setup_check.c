@@ -114,7 +114,8 @@ void setup_check_print_logs(const struct run *run)
                                                     run->scenario->cluster.region[i].name);
         print_log(path);
     }
-    print_log(run->program_log);
+    if (run->program_log != NULL)
+        print_log(run->program_log);
 }
 
 /* ---- Whether anything replicates ---- */

@@ -162,6 +162,7 @@ static void close_evidence(struct run *run)
         return;
     run->evidence_closed = true;
     program_end(run);
+    requests_end(run);
     run->evidence.ended_ns = run->loop.mono_ns;
     if (run->watch != NULL)
         groups_note_open_gaps(watch_groups(run->watch), &run->evidence);
@@ -260,6 +261,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         stacks_copy_logs(run->cluster.stacks, 0, &run->evidence.user_log,
                          &run->evidence.operations);
         run->operations.stopped_ns = run->loop.mono_ns;
+        requests_end(run);
         workload_stop(run->workload, on_drained, run);
         return;
     case STAGE_HOMES:
@@ -341,8 +343,10 @@ void stage_tick(struct run *run)
             end(run);
         }
         return;
-    case STAGE_START:
     case STAGE_PREPARE:
+        setup_command_tick(run);
+        return;
+    case STAGE_START:
     case STAGE_DRAIN:
     case STAGE_LOOK:
     case STAGE_LEDGERS:

@@ -115,8 +115,10 @@ static void act(void *context, const struct engine_action *action)
     case ACTION_BEGIN_PHASE:
         progress_stage(run, evidence_text(&run->evidence, "phase %s", action->phase->name));
         workload_phase(run->workload, action->phase);
+        requests_set_running(run, !action->phase->idle);
         break;
     case ACTION_REST:
+        requests_set_running(run, false);
         workload_phase(run->workload,
                        &(struct scenario_phase){.idle = true, .writers = action->phase->writers});
         break;

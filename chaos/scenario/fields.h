@@ -157,7 +157,9 @@ enum workload_key {
     WORKLOAD_MISROUTE,
     WORKLOAD_ENDPOINT,
     WORKLOAD_UNITS,
-    WORKLOAD_EXEC
+    WORKLOAD_EXEC,
+    WORKLOAD_REQUESTS,
+    WORKLOAD_HEADERS
 };
 enum phase_key {
     PHASE_NAME,
@@ -198,6 +200,10 @@ void scenario_read_transitions(struct reader *reader, const struct node *node, v
 void scenario_read_links(struct reader *reader, const struct node *node, void *into);
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into);
 void scenario_read_check(struct reader *reader, const struct node *node, void *into);
+void scenario_read_setup(struct reader *reader, const struct node *node, void *into);
+void scenario_read_env(struct reader *reader, const struct node *node, void *into);
+void scenario_read_requests(struct reader *reader, const struct node *node, void *into);
+void scenario_read_headers(struct reader *reader, const struct node *node, void *into);
 void scenario_read_run(struct reader *reader, const struct node *node, void *into);
 void scenario_read_heal(struct reader *reader, const struct node *node, void *into);
 void scenario_read_until(struct reader *reader, const struct node *node, void *into);
@@ -240,6 +246,9 @@ const char *scenario_new_id(struct scenario *scenario, const char *stem, uint32_
 json_t *scenario_schema_regions(void);
 json_t *scenario_schema_links(void);
 json_t *scenario_schema_exec(void);
+json_t *scenario_schema_env(void);
+json_t *scenario_schema_requests(void);
+json_t *scenario_schema_headers(void);
 json_t *scenario_schema_faults(void);
 json_t *scenario_schema_weights(void);
 json_t *scenario_schema_homes(void);

@@ -34,6 +34,16 @@ void scenario_read_check(struct reader *reader, const struct node *node, void *i
         reader_fail(reader, node, "this is for a program: Tidemark checks a built-in workload");
 }
 
+void scenario_read_setup(struct reader *reader, const struct node *node, void *into)
+{
+    struct scenario *scenario = into;
+    struct scenario_workload program = {0};
+    scenario_read_exec(reader, node, &program);
+    scenario->setup = program.exec;
+    if (scenario->workload.kind != SCENARIO_EXEC)
+        reader_fail(reader, node, "this is for a program: a built-in workload fills its own table");
+}
+
 void scenario_read_until(struct reader *reader, const struct node *node, void *into)
 {
     struct scenario_phase *phase = into;

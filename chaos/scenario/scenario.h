@@ -144,7 +144,8 @@ struct scenario_cluster {
     struct scenario_texts allowed_ports;
     bool realistic;                                           /* `link` has its values already */
     struct scenario_texts tables, items, parameters, kinesis; /* as the options of `up` */
-    struct scenario_region region[SCENARIO_REGIONS_MAX];      /* as the file lists them */
+    uint8_t replicate; /* bits: each table of one Region gets a replica in these */
+    struct scenario_region region[SCENARIO_REGIONS_MAX]; /* as the file lists them */
     struct scenario_link link[SCENARIO_REGIONS_MAX][SCENARIO_REGIONS_MAX]; /* [from][to] */
     struct scenario_texts functions;                                       /* function.h */
 };
@@ -246,6 +247,8 @@ struct scenario_workload {
     struct scenario_texts no_failover; /* EXEC: tables that `failed_over` leaves out */
     bool must_recover;                 /* EXEC: the operations, within each outage */
     const char *const *exec;           /* EXEC: program and arguments, NULL at the end; else NULL */
+    /* EXEC: what Tidemark sends to the service in place of a program (request_list.h). */
+    struct scenario_texts requests, headers;
 };
 
 struct scenario_fault {
@@ -387,6 +390,9 @@ struct scenario {
     const char *homes; /* the rule sets by table (homes_file.h), as JSON; NULL: none */
     struct scenario_phase *phases;
     uint32_t phase_count;
+    struct scenario_texts variables; /* NAME=VALUE, for all commands; NULL follows the last */
+    const char *const *setup;        /* a command like workload.exec; NULL: none */
+    uint64_t setup_timeout_ns;
     const char *const *user_check; /* a command like workload.exec; NULL: none */
     uint64_t check_timeout_ns;
     struct scenario_expects expect, stop_if;

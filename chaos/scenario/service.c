@@ -87,6 +87,8 @@ static const struct field fields[] = {
      .help = "The command that runs once in each Region, and listens on $PORT"},
     {"urls", FIELD_CUSTOM, .read = read_urls, .schema = urls_schema,
      .help = "By Region, the URL of an instance that you run yourself"},
+    {"port", FIELD_WHOLE, OF(port), .min = 1, .max = UINT16_MAX,
+     .help = "The fixed port of a command that does not read $PORT; it needs the sandbox"},
     {"start_timeout", TIME(start_ns, SECOND_NS / 10), .standard = "60s",
      .help = "How long an instance may take to answer for the first time"},
     {"health", FIELD_TEXT, OF(health), .min = 1, .max = 2048,
@@ -156,20 +158,25 @@ void scenario_read_service(struct reader *reader, const struct node *node, void 
         reader_fail(reader, node_find(node, "health"), "expected a URL's path, such as /health");
     if (service->user_header != NULL && !consists_of(service->user_header, LETTERS_AND_DIGITS "-_"))
         reader_fail(reader, node_find(node, "user_header"), "expected a name, such as x-user");
+    if (service->port == 53 || service->port == 80 || service->port == 443)
+        reader_fail(reader, node_find(node, "port"), "the sandbox itself uses 53, 80 and 443");
     if (reader->lost)
         return;
+    if (service->port != 0 && !scenario->cluster.sandbox)
+        reader_fail(reader, node_find(node, "port"), SERVICE_PORT_NEEDS_SANDBOX);
+    service->has_sender = scenario->workload.requests.count > 0;
     if (service->regions == 0)
         reader_fail(reader, node, "name its command or its URLs: --service, `exec` or `urls`");
     else if ((service->regions & ~service->off) == 0)
         reader_fail(reader, node_find(node, "off"), "leave at least one Region on");
     if (scenario->workload.kind != SCENARIO_EXEC && before == 0)
-        reader_fail(reader, node, "it needs a program as its users: `workload: {exec: ...}`");
+        reader_fail(reader, node, "it needs users: give `workload` the key `requests` or `exec`");
 }
 
 bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_count,
                   struct arena *arena, struct buf *error, struct service_settings *ret)
 {
-    struct scenario scenario = {.workload.kind = SCENARIO_EXEC};
+    struct scenario scenario = {.cluster.sandbox = true, .workload.kind = SCENARIO_EXEC};
     struct reader reader = {.arena = arena, .error = error, .scenario = &scenario};
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;

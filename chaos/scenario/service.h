@@ -17,6 +17,10 @@ enum { SERVICE_REGIONS_MAX = 8, SERVICE_CHECKERS_MAX = 64 };
 #define SERVICE_ABSENT                                                                             \
     "this cluster has no service: start it with --service, or add the key `service`"
 
+#define SERVICE_PORT_NEEDS_SANDBOX                                                                 \
+    "a fixed port needs the sandbox, which gives each instance its own network: add --sandbox "    \
+    "or `sandbox: true`"
+
 enum service_policy { SERVICE_FAILOVER, SERVICE_NEAREST, SERVICE_MANUAL };
 /* SERVICE_TEMPLATE has the defaults of SERVICE_ROUTE53, for what the files of tables lack. */
 enum service_preset { SERVICE_QUICK, SERVICE_ROUTE53, SERVICE_TEMPLATE };
@@ -35,9 +39,12 @@ struct service_settings {
     uint64_t ttl_ns, straggle_ns;
     double stragglers;
     uint64_t start_ns;
+    uint64_t port;   /* on which each copy listens in its own network; 0: each gets a free one */
+    bool has_sender; /* the workload has requests, so Tidemark plays users itself */
 };
 
-/* Reads {"service": ...} for a cluster of these Regions. Each line of `error` is a mistake. */
+/* Reads {"service": ...} for a cluster of these Regions, which it takes to have a sandbox. Each
+ * line of `error` is a mistake. */
 bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_count,
                   struct arena *arena, struct buf *error, struct service_settings *ret);
 /* Returns the longest time from a Region's failure until the routing has moved its last user. */

@@ -6,6 +6,8 @@
 #include <math.h>
 
 #include "chaos/base/text/table_name.h"
+#include "chaos/base/text/text.h"
+#include "chaos/scenario/request_list.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -58,6 +60,92 @@ void scenario_read_exec(struct reader *reader, const struct node *node, void *in
     }
 }
 
+/* ---- Requests in place of a program ---- */
+
+static struct scenario_texts read_list(struct reader *reader, const struct node *list)
+{
+    if (!reader_wants_list(reader, list, "a list of texts"))
+        return (struct scenario_texts){0};
+    const char **texts = arena_array(reader->arena, const char *, list->count + 1);
+    for (const struct node *at = list->first; at != NULL; at = at->next) {
+        (void)reader_wants(reader, at, NODE_SCALAR, "a text in quotes");
+        texts[at->index] = at->text;
+    }
+    return (struct scenario_texts){texts, list->count};
+}
+
+void scenario_read_requests(struct reader *reader, const struct node *node, void *into)
+{
+    ((struct scenario_workload *)into)->requests = read_list(reader, node);
+    if (node->kind == NODE_LIST && node->count == 0)
+        reader_fail(reader, node, "expected at least one request, such as GET /orders");
+}
+
+void scenario_read_headers(struct reader *reader, const struct node *node, void *into)
+{
+    struct scenario_workload *workload = into;
+    if (node->kind != NODE_MAP) {
+        workload->headers = read_list(reader, node);
+        return;
+    }
+    const char **texts = arena_array(reader->arena, const char *, node->count + 1);
+    workload->headers.at = texts;
+    for (const struct node *at = node->first; at != NULL; at = at->next) {
+        if (!reader_wants(reader, at, NODE_SCALAR, "a single value"))
+            continue;
+        char *text cleanup(text_release) = text_new("%s: %s", at->key, at->text);
+        texts[workload->headers.count++] = bytes_copy_text(reader->arena, bytes_text(text));
+    }
+}
+
+json_t *scenario_schema_requests(void)
+{
+    return json_pack("{s:[s, s], s:{s:s}, s:i, s:i}", "type", "array", "string", "items", "type",
+                     "string", "minItems", 1, "maxItems", REQUEST_LIST_MAX);
+}
+
+json_t *scenario_schema_headers(void)
+{
+    return json_pack("{s:[s, s, s], s:{s:s}, s:{s:[s, s, s]}}", "type", "object", "array", "string",
+                     "items", "type", "string", "additionalProperties", "type", "string", "number",
+                     "boolean");
+}
+
+/* Checks the texts, but opens no body file: a saved run is judged without those. */
+static void check_requests(struct reader *reader, const struct node *node)
+{
+    const struct scenario_workload *workload = &reader->scenario->workload;
+    struct request_list list cleanup(request_list_deinit) = {0};
+    struct buf reason cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < workload->headers.count && reason.len == 0; i++)
+        if (!request_list_add_header(&list, workload->headers.at[i], &reason))
+            reader_fail(reader, node_find(node, "headers"), "%s", buf_text(&reason));
+    for (const struct node *at = node_find(node, "requests")->first; at != NULL && reason.len == 0;
+         at = at->next)
+        if (!request_list_add(&list, at->text, false, &reason))
+            reader_fail(reader, at, "%s", buf_text(&reason));
+}
+
+static void finish_requests(struct reader *reader, const struct node *node, uint64_t given)
+{
+    struct scenario_workload *workload = &reader->scenario->workload;
+    if ((given & KEY_BIT(WORKLOAD_REQUESTS)) == 0) {
+        reader_fail(reader, node_find(node, "headers"), "these are for the key 'requests'");
+        return;
+    }
+    if ((given & KEY_BIT(WORKLOAD_RATE)) == 0)
+        workload->rate = REQUEST_RATE_DEFAULT;
+    if ((given & KEY_BIT(WORKLOAD_TIMEOUT)) == 0)
+        workload->timeout_ns = REQUEST_TIMEOUT_DEFAULT_S * UINT64_C(1000000000);
+    if (workload->exec != NULL || workload->kind != SCENARIO_EXEC)
+        reader_fail(reader, node, "'requests' is the whole load: leave out 'exec' and 'kind'");
+    if (node_find(node->parent, "service") == NULL)
+        reader_fail(reader, node_find(node, "requests"), "they need the key `service`");
+    check_requests(reader, node);
+}
+
+/* ---- The whole ---- */
+
 static bool is_ycsb(uint8_t kind)
 {
     return kind == SCENARIO_YCSB_A || kind == SCENARIO_YCSB_B || kind == SCENARIO_YCSB_F;
@@ -66,15 +154,16 @@ static bool is_ycsb(uint8_t kind)
 static void finish_kind(struct reader *reader, const struct node *node, uint64_t given)
 {
     struct scenario_workload *workload = &reader->scenario->workload;
+    bool has_load = workload->exec != NULL || (given & KEY_BIT(WORKLOAD_REQUESTS)) != 0;
     if ((given & KEY_BIT(WORKLOAD_KIND)) == 0)
-        workload->kind = workload->exec != NULL ? SCENARIO_EXEC
+        workload->kind = has_load ? SCENARIO_EXEC
                          : reader->scenario->cluster.mode == SCENARIO_STRONG
                              ? SCENARIO_SWAP_REGISTER
                              : SCENARIO_LWW_CONFLICT;
     if ((given & KEY_BIT(WORKLOAD_KEY_CHOICE)) == 0)
         workload->keys_chosen =
             is_ycsb(workload->kind) ? SCENARIO_KEYS_ZIPFIAN : SCENARIO_KEYS_UNIFORM;
-    if (workload->kind == SCENARIO_EXEC && workload->exec == NULL)
+    if (workload->kind == SCENARIO_EXEC && !has_load)
         reader_fail(reader, node, "kind exec needs the key 'exec': the program to run");
     if (workload->kind != SCENARIO_EXEC && workload->exec != NULL)
         reader_fail(reader, node, "'exec' is for `kind: exec`: leave out one of them");
@@ -176,6 +265,8 @@ void scenario_read_workload(struct reader *reader, const struct node *node, void
     uint64_t bad = reader->bad;
     if ((bad & (KEY_BIT(WORKLOAD_KIND) | KEY_BIT(WORKLOAD_EXEC))) == 0)
         finish_kind(reader, node, given);
+    if ((given & (KEY_BIT(WORKLOAD_REQUESTS) | KEY_BIT(WORKLOAD_HEADERS))) != 0 && bad == 0)
+        finish_requests(reader, node, given);
     const struct node *mix = node_find(node, "mix");
     if ((bad & (KEY_BIT(WORKLOAD_KIND) | KEY_BIT(WORKLOAD_MIX))) == 0)
         finish_mix(reader, mix == NULL ? node : mix, (given & KEY_BIT(WORKLOAD_MIX)) != 0);

@@ -26,28 +26,42 @@
 
 /* ---- Environment ---- */
 
-static void set(struct text_list *environment, const char *name, const char *value)
+/* NULL: the variable is not set. */
+static char **find(const struct text_list *environment, const char *name)
 {
     size_t len = strlen(name);
-    for (uint32_t i = 0; i < environment->count; i++) {
-        if (strncmp(environment->at[i], name, len) == 0 && environment->at[i][len] == '=') {
-            free(environment->at[i]);
-            environment->at[i] = text_new("%s=%s", name, value);
-            return;
-        }
+    for (uint32_t i = 0; i < environment->count; i++)
+        if (strncmp(environment->at[i], name, len) == 0 && environment->at[i][len] == '=')
+            return &environment->at[i];
+    return NULL;
+}
+
+static const char *value_of(const struct text_list *environment, const char *name)
+{
+    char *const *pair = find(environment, name);
+    return pair != NULL ? *pair + strlen(name) + 1 : NULL;
+}
+
+static void set(struct text_list *environment, const char *name, const char *value)
+{
+    char **pair = find(environment, name);
+    if (pair == NULL) {
+        text_list_add(environment, "%s=%s", name, value);
+        return;
     }
-    text_list_add(environment, "%s=%s", name, value);
+    free(*pair);
+    *pair = text_new("%s=%s", name, value);
 }
 
 static void set_default(struct text_list *environment, const char *name, const char *value)
 {
-    if (getenv(name) == NULL)
+    if (find(environment, name) == NULL)
         set(environment, name, value);
 }
 
-static bool user_has(const char *name)
+static bool user_has(const struct text_list *environment, const char *name)
 {
-    const char *value = getenv(name);
+    const char *value = value_of(environment, name);
     return value != NULL && *value != 0;
 }
 
@@ -77,7 +91,7 @@ static void set_cluster(const struct exec_cluster *cluster, bool all_services,
     set(environment, "TIDEMARK_ENDPOINT", url);
     set_endpoints(cluster, environment);
     /* A sandbox needs no endpoint, unless the user's own would take DynamoDB's calls away. */
-    if (cluster->sandbox == NULL || user_has("AWS_ENDPOINT_URL")) {
+    if (cluster->sandbox == NULL || user_has(environment, "AWS_ENDPOINT_URL")) {
         set(environment, "AWS_ENDPOINT_URL_DYNAMODB", url);
         set(environment, "AWS_ENDPOINT_URL_DYNAMODB_STREAMS", url);
         if (cluster->service != NULL)
@@ -104,7 +118,7 @@ static void set_cluster(const struct exec_cluster *cluster, bool all_services,
 static void set_credentials(const struct exec_cluster *cluster, struct text_list *environment)
 {
     if (cluster->endpoint == SCENARIO_ENDPOINT_DYNAMODB &&
-        (user_has("AWS_PROFILE") || user_has("AWS_ROLE_ARN")))
+        (user_has(environment, "AWS_PROFILE") || user_has(environment, "AWS_ROLE_ARN")))
         return;
     set_default(environment, "AWS_ACCESS_KEY_ID", EXEC_DUMMY_KEY);
     set_default(environment, "AWS_SECRET_ACCESS_KEY", EXEC_DUMMY_KEY);
@@ -131,7 +145,7 @@ static bool bypasses_sandbox(const char *name)
 static void set_java_trust(const char *directory, struct text_list *environment)
 {
     struct buf options cleanup(buf_deinit) = {0};
-    const char *own = getenv("JAVA_TOOL_OPTIONS");
+    const char *own = value_of(environment, "JAVA_TOOL_OPTIONS");
     if (own != NULL)
         buf_printf(&options, "%s ", own);
     buf_append_text(&options, "-Djavax.net.ssl.trustStoreType=PKCS12 -Djavax.net.ssl.trustStore=");
@@ -166,10 +180,11 @@ void exec_place(struct text_list *environment, const char *region, const char *p
         set(environment, "PORT", port);
 }
 
-void exec_environment(const struct exec_cluster *cluster, struct text_list *environment)
+/* `pairs` may be NULL. */
+static void inherit(const struct exec_cluster *cluster, const char *const *pairs,
+                    struct text_list *environment)
 {
-    char seed[24];
-    for (char **at = environ; *at != NULL; at++) {
+    for (const char *const *at = pairs; at != NULL && *at != NULL; at++) {
         const char *equals = strchr(*at, '=');
         if (equals == NULL)
             continue;
@@ -177,8 +192,16 @@ void exec_environment(const struct exec_cluster *cluster, struct text_list *envi
         if (cluster->sandbox == NULL || !bypasses_sandbox(name))
             set(environment, name, equals + 1);
     }
+}
+
+void exec_environment(const struct exec_cluster *cluster, struct text_list *environment)
+{
+    char seed[24];
+    inherit(cluster, (const char *const *)environ, environment);
+    inherit(cluster, cluster->variables, environment);
     set_cluster(cluster,
-                cluster->endpoint == SCENARIO_ENDPOINT_ALL && !user_has("AWS_ENDPOINT_URL"),
+                cluster->endpoint == SCENARIO_ENDPOINT_ALL &&
+                    !user_has(environment, "AWS_ENDPOINT_URL"),
                 environment);
     set_credentials(cluster, environment);
     if (cluster->sandbox != NULL)
@@ -209,6 +232,7 @@ static void build(const struct workload *workload, struct text_list *environment
                                             .service = config->service,
                                             .sandbox = config->sandbox,
                                             .endpoints = config->endpoints,
+                                            .variables = config->scenario->variables.at,
                                             .seed = config->seed,
                                             .endpoint = workload->settings->endpoint},
                      environment);
@@ -238,6 +262,19 @@ static void on_child(uv_signal_t *handle, int number)
         ended(workload, code);
 }
 
+/* Puts the switch's address in place of {url}, where that begins a word or follows --option=.
+ * Elsewhere it may be a part of a script, such as a format of Python's. */
+static void add_word(const char *word, const char *url, struct text_list *to)
+{
+    static const char mark[] = "{url}";
+    const char *equals = word + strcspn(word, "= ");
+    const char *at = strncmp(word, "--", 2) == 0 && *equals == '=' ? equals + 1 : word;
+    if (url != NULL && strncmp(at, mark, strlen(mark)) == 0)
+        text_list_add(to, "%.*s%s%s", (int)(at - word), word, url, at + strlen(mark));
+    else
+        text_list_add(to, "%s", word);
+}
+
 bool workload_start_command(const struct workload *workload, const char *const *argv,
                             const char *path, const char *lost, struct program_supervisor *ret)
 {
@@ -252,7 +289,10 @@ bool workload_start_command(const struct workload *workload, const char *const *
         set(&environment, "TIDEMARK_LOST", lost);
     if (argv == workload->settings->exec && workload->config.operations != NULL)
         set(&environment, "TIDEMARK_OPERATIONS", workload->config.operations);
-    const struct program_supervisor_config config = {.argv = (char *const *)(uintptr_t)argv,
+    struct text_list words cleanup(text_list_deinit) = {0};
+    for (const char *const *word = argv; *word != NULL; word++)
+        add_word(*word, workload->config.service, &words);
+    const struct program_supervisor_config config = {.argv = words.at,
                                                      .environment = environment.at,
                                                      .output = fd,
                                                      .network = workload->config.sandbox,
@@ -269,7 +309,7 @@ bool workload_start_command(const struct workload *workload, const char *const *
 
 void exec_start(struct workload *workload)
 {
-    if (workload->process_used)
+    if (workload->process_used || workload->settings->exec == NULL)
         return;
     workload->process_used = true;
     workload->process_from_ns = workload->config.loop->mono_ns;

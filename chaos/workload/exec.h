@@ -21,6 +21,7 @@ struct exec_cluster {
     const char *service;                 /* the URL of the switch; NULL: there is none */
     json_t *endpoints;                   /* HOST:PORT by the name of the Region; may be NULL */
     const struct network_entry *sandbox; /* may be NULL */
+    const char *const *variables;        /* the user's, as NAME=VALUE up to a NULL; may be NULL */
     uint64_t seed;
     enum scenario_endpoint endpoint;
     bool tls, explores;

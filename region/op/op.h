@@ -365,7 +365,7 @@ struct op {
     struct op_caller *caller; /* authorize.h; NULL: no policy applies to the request */
     bool direct;            /* a client sent it to this Region's port, not through the front door */
     uint32_t direct_writes; /* the items that such a request has written */
-    bool loads;             /* a batch of a load from files: home rules do not apply to it */
+    bool loads;             /* of a load or of a set-up: home rules do not apply to it */
     enum op_strike strike;
     enum op_detail detail;
     /* Unless OP_DETAIL_NONE: op_table_count of them. NULL: no table was looked for. */

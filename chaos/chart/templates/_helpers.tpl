@@ -87,6 +87,8 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
     "only_regions" "the pod starts no Region on demand; use the value regions"
     "regions" "use the value regions"
     "witness" "use the value witness"
+    "env" "the pod runs none of your commands"
+    "drill" "it is for `tidemark drill`"
     "store" "use the value store"
     "store_name" "use the value storeName" -}}
 {{- range $key, $reason := $refusals -}}
@@ -95,7 +97,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- $allowed := list
     "account" "allow_host" "auth" "auto_scaling" "baseline" "capacity" "clock" "copies" "dax" "durability"
     "endpoint_port" "functions" "homes" "items" "journal" "kinesis" "limits" "links" "log_level" "mrsc" "parameters"
-    "peer_tls" "realistic" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" -}}
+    "peer_tls" "realistic" "replicate" "restart_crashed" "s3" "seed" "tables" "tls" "transitions" -}}
 {{- range $key, $_ := $config -}}
 {{- if not (has $key $allowed) }}{{ fail (printf "config.%s is unknown: expected one of %s" $key (join ", " $allowed)) }}{{ end -}}
 {{- end -}}

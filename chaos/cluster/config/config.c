@@ -67,6 +67,7 @@ void config_deinit(struct config *config)
     json_decref(config->inputs);
     json_decref(config->service.mapping);
     arena_deinit(&config->service.arena);
+    text_list_deinit(&config->variables);
     sources_deinit(&config->sources);
 }
 

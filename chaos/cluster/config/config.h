@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/scenario/sandbox_settings.h"
 #include "chaos/scenario/service.h"
 #include "chaos/tables/sources/sources.h"
@@ -18,7 +19,7 @@
 #include "region/iam/account.h"
 #include "region/strong/strong_limits.h"
 
-enum { CONFIG_DEFAULT_PORT = 8000 };
+enum { CONFIG_DEFAULT_PORT = 8000, CONFIG_FILE_BYTES_MAX = 1 << 20 };
 enum { CONFIG_LINKS_MAX = REGION_ID_MAX * (REGION_ID_MAX - 1), CONFIG_LIMITS_MAX = 64 };
 enum { CONFIG_HOSTS_MAX = 64, CONFIG_HOST_BYTES_MAX = 253 };
 
@@ -107,6 +108,7 @@ struct config {
     uint64_t file_keys;              /* a bit for each row of config_table that the file has */
     json_t *homes;                   /* rule sets by table (homes_file.h); owned; NULL: none */
     char *functions; /* texts of chaos/scenario/function.h, with commas between them; or NULL */
+    struct text_list variables; /* NAME=VALUE, for the user's commands; a later one wins */
     struct table_sources sources;
     json_t *inputs;           /* the paths of the file and of the files that it names; owned */
     char *auth;               /* the file of users; NULL: signatures are not verified */

@@ -12,10 +12,11 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/homes_file.h"
+#include "chaos/scenario/variables.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-enum { FILE_BYTES_MAX = 1 << 20, TEXT_LEN_MAX = 4096, DELAY_MS_MAX = 3600000 };
+enum { TEXT_LEN_MAX = 4096, DELAY_MS_MAX = 3600000 };
 static const uint64_t NUMBER_MAX = UINT64_C(1) << 53; /* a double holds each number up to it */
 
 struct config_reader {
@@ -249,6 +250,24 @@ static void read_accounts(struct config_reader *file, const struct node *node)
     read_joined(file, node, "account", "an account, or a list of ACCOUNT and REGION=ACCOUNT");
 }
 
+static void read_replicate(struct config_reader *file, const struct node *list)
+{
+    read_joined(file, list, "replicate", "a list of Regions");
+}
+
+static void read_env(struct config_reader *file, const struct node *map)
+{
+    const struct scenario_texts pairs = variables_read(&file->reader, map);
+    for (uint32_t i = 0; i < pairs.count; i++)
+        text_list_add(&file->config->variables, "%s", pairs.at[i]);
+}
+
+/* `tidemark drill` reads this section itself. */
+static void skip_drill(struct config_reader *file, const struct node *node)
+{
+    (void)file, (void)node;
+}
+
 static void read_homes(struct config_reader *file, const struct node *map)
 {
     json_decref(file->config->homes);
@@ -347,6 +366,26 @@ static json_t *to_json(const struct node *node)
     return json;
 }
 
+/* Reads `env` within `service` as if it stood at the top, and returns the mapping without it. */
+static const struct node *take_env(struct config_reader *file, const struct node *service)
+{
+    const struct node *env = node_find(service, "env");
+    if (env == NULL)
+        return service;
+    struct node *rest = arena_copy(file->reader.arena, service, sizeof(*service));
+    struct node **link = &rest->first;
+    for (const struct node *at = service->first; at != NULL; at = at->next) {
+        if (at == env)
+            continue;
+        *link = arena_copy(file->reader.arena, at, sizeof(*at));
+        link = &(*link)->next;
+    }
+    *link = NULL;
+    rest->count--;
+    read_env(file, env);
+    return rest;
+}
+
 /* Options may still add to the mapping and change the Regions, so only its values are checked. */
 static void read_service(struct config_reader *file, const struct node *node)
 {
@@ -355,6 +394,7 @@ static void read_service(struct config_reader *file, const struct node *node)
             tell_reason(file, node);
         return;
     }
+    node = take_env(file, node);
     struct scenario scenario = {0};
     struct reader reader = file->reader;
     reader.scenario = &scenario;
@@ -386,6 +426,9 @@ static void read_setting(struct config_reader *file, const struct node *node, co
         {"kinesis", read_kinesis},
         {"account", read_accounts},
         {"auth", read_auth},
+        {"replicate", read_replicate},
+        {"env", read_env},
+        {"drill", skip_drill},
     };
     for (size_t i = 0; i < array_len(readers); i++) {
         if (strcmp(node->key, readers[i].key) == 0) {
@@ -415,8 +458,9 @@ static void read_settings(struct config_reader *file, const struct node *map)
 bool config_read(struct config *config, const char *path, struct bytes text, bool reads_files,
                  struct buf *error)
 {
-    if (text.len > FILE_BYTES_MAX)
-        return text_fail(error, "%s: too large: at most %d bytes are read\n", path, FILE_BYTES_MAX);
+    if (text.len > CONFIG_FILE_BYTES_MAX)
+        return text_fail(error, "%s: too large: at most %d bytes are read\n", path,
+                         CONFIG_FILE_BYTES_MAX);
     struct arena arena cleanup(arena_deinit) = {0};
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;
@@ -438,7 +482,7 @@ bool config_read(struct config *config, const char *path, struct bytes text, boo
 bool config_load(struct config *config, const char *path, struct buf *error)
 {
     cleanup(buf_deinit) struct buf text = {0};
-    if (document_read_file(path, FILE_BYTES_MAX + 1, &text, error) &&
+    if (document_read_file(path, CONFIG_FILE_BYTES_MAX + 1, &text, error) &&
         config_read(config, path, buf_view(&text), true, error))
         return true;
     error->len--; /* the caller ends the last line */

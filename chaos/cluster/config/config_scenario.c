@@ -45,6 +45,26 @@ static json_t *allowed_ports_of(const struct config *config)
     return ports;
 }
 
+static json_t *replicate_of(const struct config *config)
+{
+    json_t *names = config->sources.replicate != 0 ? json_array() : NULL;
+    for (uint16_t id = 1; id <= REGION_ID_MAX; id++)
+        if (config->sources.replicate >> id & 1)
+            json_array_append_new(names, json_string(region_id_name(id)));
+    return names;
+}
+
+static json_t *variables_of(const struct config *config)
+{
+    json_t *variables = config->variables.count > 0 ? json_object() : NULL;
+    for (uint32_t i = 0; i < config->variables.count; i++) {
+        const char *pair = config->variables.at[i];
+        size_t len = strcspn(pair, "=");
+        json_object_setn_new(variables, pair, len, json_string(pair + len + 1));
+    }
+    return variables;
+}
+
 static json_t *unless_empty(json_t *list)
 {
     return json_array_size(list) > 0 ? json_incref(list) : NULL;
@@ -114,6 +134,9 @@ static json_t *values_of(const struct config *config, bool with_witness)
         {"tables", unless_empty(config->sources.tables)},
         {"items", unless_empty(config->sources.items)},
         {"parameters", unless_empty(config->sources.parameters)},
+        {"replicate", replicate_of(config)},
+        {"env", variables_of(config)},
+        {"drill", NULL},
         {"copies", config->copies ? json_integer(SCENARIO_COPIES) : NULL},
         {"auto_scaling", config->auto_scaling ? json_string("on") : NULL},
         {"peer_tls", config->peer_tls ? json_true() : NULL},
@@ -157,7 +180,8 @@ json_t *config_to_scenario(const struct config *config, struct config_omission o
     json_t *cluster = json_object(), *parts = json_pack("{s:o}", "cluster", cluster);
     json_each_member(key, value, values)
         if (!json_is_null(value) && !option_is_among(key, keys))
-            json_object_set(option_is_among(key, bytes_literal("homes|service")) ? parts : cluster,
+            json_object_set(option_is_among(key, bytes_literal("homes|service|env")) ? parts
+                                                                                     : cluster,
                             key, value);
     return parts;
 }
@@ -228,7 +252,7 @@ static void write_node(struct writer *writer, const struct node *node, json_t *c
 
 /* ---- The files that a scenario names ---- */
 
-#define PROGRAM_KEYS "tables|items|parameters|dax|homes|service|health|routing"
+#define PROGRAM_KEYS "tables|items|parameters|replicate|dax|homes|service|health|routing"
 
 /* Replaces a list of Regions by the scenario's own, if it has one, so that the links match. */
 static void take_regions(const struct node *node, uint16_t *regions, uint32_t *count)
@@ -279,6 +303,7 @@ static void add_config(struct reader *reader, const struct node *named, bool wit
     remove_keys_of(cluster, json_object_get(changes, "cluster"));
     remove_keys_of(node_find(root, "homes"), json_object_get(changes, "homes"));
     remove_keys_of(node_find(root, "service"), json_object_get(changes, "service"));
+    remove_keys_of(node_find(root, "env"), json_object_get(changes, "env"));
     json_object_set_new(json_object_get(changes, "cluster"), "config", json_null());
 }
 

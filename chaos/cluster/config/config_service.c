@@ -131,6 +131,8 @@ bool config_read_service(struct config *config, struct buf *error)
     struct config_service *service = &config->service;
     if (!config_parse_service(config, error))
         return false;
+    if (service->settings.port != 0 && !config->sandbox)
+        return text_fail(error, "service.port: " SERVICE_PORT_NEEDS_SANDBOX "\n");
     if (service->settings.preset != SERVICE_TEMPLATE)
         return true;
     const struct routing_request request = {&config->sources, config->regions[0], &config->accounts,

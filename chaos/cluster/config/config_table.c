@@ -48,6 +48,17 @@ static bool set_witness(struct config *config, const char *text, struct buf *err
     return set_list(config->witnesses, &config->witness_count, text, error);
 }
 
+static bool set_replicate(struct config *config, const char *text, struct buf *error)
+{
+    uint16_t regions[REGION_ID_MAX];
+    uint32_t count;
+    bool good = set_list(regions, &count, text, error);
+    config->sources.replicate = 0;
+    for (uint32_t i = 0; i < count; i++)
+        config->sources.replicate |= UINT64_C(1) << regions[i];
+    return good;
+}
+
 static bool set_dax(struct config *config, const char *text, struct buf *error)
 {
     uint16_t regions[REGION_ID_MAX];
@@ -373,6 +384,9 @@ const struct config_setting config_table[] = {
     {.key = "tables"},
     {.key = "items"},
     {.key = "parameters"},
+    {"replicate", {CONFIG_REPLICATE_OPTION, .kind = OPTION_LIST}, .set = set_replicate},
+    {.key = "env"},
+    {.key = "drill"},
 };
 // clang-format on
 

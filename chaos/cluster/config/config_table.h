@@ -24,6 +24,10 @@ enum { CONFIG_SETTINGS_MAX = 64, CONFIG_CHOICES_MAX = 4 };
         .help = "failover (default), nearest or manual; route53 for AWS's times, or template for " \
                 "those in --tables; KEY=VALUE, such as ttl=5s"
 
+#define CONFIG_REPLICATE_OPTION                                                                    \
+    "replicate", "REGION",                                                                         \
+        .help = "Give each one-Region table of --tables a replica in this Region; repeatable"
+
 /* The type of a member. An enum or a bool holds the index of a choice, and a word its text. */
 enum config_type { CONFIG_TEXT, CONFIG_WORD, CONFIG_BOOL, CONFIG_ENUM, CONFIG_U16, CONFIG_U64 };
 

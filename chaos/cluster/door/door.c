@@ -385,6 +385,11 @@ const char *door_handshake_failure(const struct door *door)
     return *door->handshake_failure != 0 ? door->handshake_failure : NULL;
 }
 
+void door_set_loading(struct door *door, bool loading)
+{
+    door->recorder.loading = loading;
+}
+
 const struct attempts *door_attempts(const struct door *door)
 {
     return &door->recorder.attempts;

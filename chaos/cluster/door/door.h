@@ -33,7 +33,9 @@ bool door_keep_journal(struct door *door, const struct journal_config *config, s
 void door_count_in_detail(struct door *door, const char *const *tables, uint32_t table_count);
 /* The program's requests that have a row in the journal, or will have one when they end. */
 uint64_t door_recorded(const struct door *door);
-/* Whether any of those requests has worked, and when the first and the last were refused. */
+/* While this is on, each request counts as the table loader's, which reports do not judge. */
+void door_set_loading(struct door *door, bool loading);
+/* Whether any of the recorded requests has worked, and when the first and the last were refused. */
 const struct attempts *door_attempts(const struct door *door);
 /* The reason of the first TLS handshake that failed. NULL: none has. */
 const char *door_handshake_failure(const struct door *door);

@@ -60,7 +60,7 @@ void door_forward(struct door_call *call,
 {
     struct door *door = call->door;
     const struct http_request *request = exchange_request(call->exchange);
-    struct http_header *headers = header_room(door, request->header_count + 4);
+    struct http_header *headers = header_room(door, request->header_count + 5);
     uint32_t count = 0;
     bool has_host = false;
     for (uint32_t i = 0; i < request->header_count; i++) {
@@ -81,6 +81,9 @@ void door_forward(struct door_call *call,
     if (exchange_follows(call->exchange))
         headers[count++] =
             (struct http_header){bytes_literal(DOOR_FOLLOWS_HEADER), bytes_literal("1")};
+    if (door->recorder.loading)
+        headers[count++] =
+            (struct http_header){bytes_literal(LOAD_HEADER), bytes_literal(LOAD_SETUP)};
     struct buf proof cleanup(buf_deinit) = {0};
     if (door->recorder.cluster_key != NULL) {
         const struct client_proof made = client_proof_make(request, exchange_peer(call->exchange),

@@ -82,7 +82,7 @@ void door_record_begin(struct door_recorder *recorder, const struct exchange *ex
     *ret = (struct door_record){.detail = OP_DETAIL_NONE, .region_index = region_index};
     if (!bytes_is(request->method, "POST") || door_is_for_cloudwatch(request))
         return;
-    ret->row.loader = is_of_loader(recorder, request);
+    ret->row.loader = recorder->loading || is_of_loader(recorder, request);
     ret->to_count = !ret->row.loader;
     ret->row.start_ns = uv_hrtime();
     ret->row.region = region;

@@ -40,6 +40,7 @@ struct door_recorder {
     struct door_counter counter;
     struct attempts attempts; /* of the requests that were done, or refused with a 4xx */
     const char *cluster_key; /* NULL without --auth; else only its holder can be the table loader */
+    bool loading;            /* each request counts as the table loader's */
     bool expects_guests;     /* see door_guest.h */
     struct meanings meanings;
 };

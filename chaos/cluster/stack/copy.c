@@ -49,6 +49,26 @@ static bool claim_port(struct stack *stack)
     return false;
 }
 
+/* The sandbox has opened its own ports in the copy's network already. */
+static bool take_fixed_port(struct stack *stack, struct buf *error)
+{
+    const struct address address = {"127.0.0.1", (uint16_t)stack->stacks->settings->port};
+    address_print(&address, stack->address);
+    return !network_has_listener(stack->network, &address) ||
+           text_fail(error,
+                     "the service's port %u is taken in the sandbox, by the cluster or by "
+                     "--allow-port: give that server another port",
+                     address.port);
+}
+
+static bool choose_port(struct stack *stack, struct buf *error)
+{
+    if (stack->stacks->settings->port != 0)
+        return take_fixed_port(stack, error);
+    return claim_port(stack) || text_fail(error, "no port is free for the service in %s: %s",
+                                          stack->region->name, strerror(errno));
+}
+
 bool copy_init(struct stack *stack, struct buf *error)
 {
     const struct stacks *stacks = stack->stacks;
@@ -56,15 +76,15 @@ bool copy_init(struct stack *stack, struct buf *error)
                *given = stacks->settings->addresses[stack_index(stack)];
     stack->port_claim = -1;
     stack->external = given != NULL;
+    if (!stack->external && stacks->config.networks != NULL)
+        stack->network = &stacks->config.networks[stack_index(stack)];
     if (stack->external)
         snprintf(stack->address, sizeof(stack->address), "%s", given);
-    else if (!claim_port(stack))
-        return text_fail(error, "no port is free for the service in %s: %s", name, strerror(errno));
+    else if (!choose_port(stack, error))
+        return false;
     else
         unlink(stack->log = text_new(SERVICE_LOG_FORMAT, stacks->config.directory, name));
     snprintf(stack->mark, sizeof(stack->mark), "x-tidemark-region: %s\r\n", name);
-    if (!stack->external && stacks->config.networks != NULL)
-        stack->network = &stacks->config.networks[stack_index(stack)];
     struct socket_source *sockets = stack->network != NULL ? &stack->network->sockets : NULL;
     stack->target = (struct relay_target){stack->address, stack->mark, RELAY_CUT, sockets};
     stack->client = client_new(
@@ -180,7 +200,9 @@ static void on_start_timer(uv_timer_t *timer)
 {
     struct stack *stack = container_of(timer, struct stack, start_timer);
     uint64_t limit_ns = stack->stacks->settings->start_ns, ns = uv_hrtime() - stack->started_ns;
-    const char *hint = stack->external ? "" : "; it must listen on $PORT";
+    const char *hint = stack->external || stack->stacks->settings->port != 0
+                           ? ""
+                           : "; it must listen on $PORT, or on the port of its setting `port`";
     if (stack->probe == NULL)
         stack->probe = copy_ask(stack, 0, on_probed, stack);
     if (ns >= limit_ns) {

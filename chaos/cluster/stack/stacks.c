@@ -226,6 +226,7 @@ bool stacks_open(const struct stacks_config *config, struct buf *error)
         buf_printf(&names, "%s%s", i > 0 ? "," : "", cluster->regions[i].name);
     programs.regions = buf_text(&names);
     programs.seed = cluster->config->seed;
+    programs.variables = (const char *const *)cluster->config->variables.at;
     programs.service = stacks->url;
     programs.endpoints = cluster_list_endpoints(cluster, NULL);
     exec_environment(&programs, &stacks->environment);

@@ -112,6 +112,9 @@ json_t *stacks_describe(struct stacks *stacks, uint32_t seconds);
 json_t *stack_describe(const struct stack *stack);
 bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns);
 struct stacks_attempts stacks_attempts(const struct stacks *stacks);
+/* Logs a failed request that the sender could not send, because too many were open. `line` is its
+ * method and its path. */
+void stacks_turn_away(struct stacks *stacks, uint64_t user, struct bytes line);
 /* Fills two empty logs with what has happened from since_ns on, and with the requests that wait. */
 void stacks_copy_logs(struct stacks *stacks, uint64_t since_ns, struct user_log *log,
                       struct operation_log *operations);

@@ -4,14 +4,17 @@
 
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/stack/stacks_internal.h"
+#include "chaos/scenario/request_list.h"
 #include "chaos/verdict/history/items.h"
 #include "chaos/verdict/operations/naming.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 
 #define HOME_HEADER "x-tidemark-user-region"
-#define NAMED_USER UINT32_MAX /* the note of a connection; otherwise that is its user's home */
-enum { PORT_OFFSET = 80 };    /* from the front door's */
+/* The note of a connection is its user's home, or one of these two. */
+enum { NAMED_USER = ROUTING_NO_HOME + 1, SENDER_USER };
+enum { USER_DIGITS_MAX = 9 };
+enum { PORT_OFFSET = 80 }; /* from the front door's */
 
 static uint64_t now_of(struct stacks *stacks)
 {
@@ -209,16 +212,20 @@ static void on_request(void *context, struct relay_request *request)
     }
     uint8_t home = own != NULL ? (uint8_t)own->index : ROUTING_NO_HOME;
     struct routing_user who = {request->connection, home};
-    if (user.len > 0)
+    bool of_sender =
+        settings->has_sender && decimal_decode(raw_head_find(request->head, REQUEST_USER_HEADER),
+                                               USER_DIGITS_MAX, &who.number);
+    bool is_named = of_sender || user.len > 0;
+    if (is_named && !of_sender)
         who.number = XXH64(user.at, user.len, cluster->config->seed);
-    else if (request->first)
+    else if (!is_named && request->first)
         who.number = request->connection = routing_connect(&stacks->routing, who);
     bool is_replaced = routing_note_request(&stacks->routing, who, stacks->loop->mono_ns);
     struct stack *stack = stacks_find(&cluster->regions[routing_choose(&stacks->routing, who)]);
-    if (request->target == NULL || user.len > 0 || request->note != home || is_replaced)
+    if (request->target == NULL || is_named || request->note != home || is_replaced)
         request->target = &stack->target;
     request->last = request->target != &stack->target;
-    request->note = user.len > 0 ? NAMED_USER : home;
+    request->note = of_sender ? SENDER_USER : is_named ? NAMED_USER : home;
     request->tag = naming_add_request(&stacks->operations.names, request->head, &stacks->name);
 }
 
@@ -239,7 +246,8 @@ static enum user_kind kind_of(const struct stack *stack, const struct relay_resu
         return USER_REFUSED;
     if (result->status >= 500)
         return USER_FAILED;
-    if (result->end == RELAY_BROKEN || (left && stack->state != COPY_RUNNING))
+    if (result->end == RELAY_BROKEN || (left && stack->state != COPY_RUNNING) ||
+        (left && result->request->note == SENDER_USER)) /* it leaves only at its timeout */
         return USER_UNANSWERED;
     if (left && !result->endless && now_ns - result->heard_ns >= USER_PATIENCE_NS)
         return USER_UNANSWERED;
@@ -291,8 +299,10 @@ static void log_operation(const struct stack *stack, const struct relay_result *
                           enum user_kind kind, uint64_t ns)
 {
     struct operation_log *log = &stack->stacks->operations;
+    bool is_failure =
+        user_is_bad(kind) || (kind == USER_CLIENT_ERROR && result->request->note == SENDER_USER);
     struct operation operation = operation_of(stack, result,
-                                              user_is_bad(kind)           ? OPERATION_FAILED
+                                              is_failure                  ? OPERATION_FAILED
                                               : kind == USER_LEFT         ? OPERATION_LEFT
                                               : kind == USER_CLIENT_ERROR ? OPERATION_REJECTED
                                                                           : OPERATION_OK,
@@ -300,6 +310,9 @@ static void log_operation(const struct stack *stack, const struct relay_result *
     if (kind == USER_FAILED || kind == USER_CLIENT_ERROR)
         operation.error = operation_texts_add(
             &log->errors, bytes_text(text_phrase("status %d", result->status).text));
+    else if (kind == USER_REFUSED)
+        operation.error =
+            operation_texts_add(&log->errors, bytes_literal("too many open requests"));
     else if (!user_is_good(kind))
         operation.error = operation_texts_add(&log->errors, bytes_literal("no whole response"));
     operation_log_roll(log, operation);
@@ -314,7 +327,7 @@ static void on_closed(void *context, const struct relay_result *result)
 {
     struct stacks *stacks = context;
     const struct relay_request *request = result->request;
-    if (request->note != NAMED_USER && (has_failed(result) || request->last))
+    if (request->note < NAMED_USER && (has_failed(result) || request->last))
         routing_note_disconnect(&stacks->routing,
                                 (struct routing_user){request->connection, (uint8_t)request->note});
 }
@@ -329,7 +342,7 @@ static void on_ended(void *context, const struct relay_result *result)
     enum user_kind kind = kind_of(stack, result, now_ns);
     if (stacks->stage != STACKS_SERVING)
         return;
-    if (result->request->note != NAMED_USER && has_failed(result))
+    if (result->request->note < NAMED_USER && has_failed(result))
         routing_note_failure(&stacks->routing, result->request->connection, now_ns);
     attempts_add(&stacks->attempts.of_users, user_is_good(kind) && kind != USER_CLIENT_ERROR,
                  now_ns);
@@ -338,11 +351,26 @@ static void on_ended(void *context, const struct relay_result *result)
     stack->bad += !user_is_good(kind);
     if (user_is_good(kind))
         stacks->served_ns = now_ns;
-    uint64_t ns = user_is_good(kind)                     ? wait_ns(stack, result)
-                  : kind == USER_FAILED || result->sized ? now_ns - result->began_ns
-                                                         : silence_ns(stack, result, now_ns);
+    bool is_whole_wait =
+        kind == USER_FAILED || result->sized || result->request->note == SENDER_USER;
+    uint64_t ns = user_is_good(kind) ? wait_ns(stack, result)
+                  : is_whole_wait    ? now_ns - result->began_ns
+                                     : silence_ns(stack, result, now_ns);
     user_log_add(&stacks->log, kind, stack_index(stack), now_ns - ns, now_ns);
     log_operation(stack, result, kind, ns);
+}
+
+void stacks_turn_away(struct stacks *stacks, uint64_t user, struct bytes line)
+{
+    const uint8_t region =
+        routing_choose(&stacks->routing, (struct routing_user){user, ROUTING_NO_HOME});
+    const struct relay_request request = {
+        .note = SENDER_USER,
+        .tag = naming_add_request(&stacks->operations.names, line, &stacks->name)};
+    on_ended(stacks,
+             &(struct relay_result){
+                 &request, &stacks_find(&stacks->config.cluster->regions[region])->target,
+                 RELAY_FULL, .began_ns = stacks->loop->mono_ns, .heard_ns = stacks->loop->mono_ns});
 }
 
 struct logs {

@@ -339,6 +339,9 @@ static void describe(const struct cluster *cluster, struct scenario *ret)
                   config->journal_bytes /
                       (usual.budgets.journal_bytes / usual.budgets.operations + 1));
     describe_regions(cluster, &ret->cluster);
+    for (uint8_t i = 0; i < ret->cluster.region_count; i++)
+        ret->cluster.replicate |=
+            (uint8_t)((config->sources.replicate >> ret->cluster.region[i].id & 1) << i);
     scenario_deinit(&usual);
 }
 

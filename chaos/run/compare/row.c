@@ -403,6 +403,15 @@ static json_t *row_new(const char *name, const char *about)
                      "cells", "name", text_json_new(name));
 }
 
+/* NULL: the run has assumed nothing. */
+static json_t *assumed_of(const struct outcome *outcome)
+{
+    const char *links = json_get_text(find_note(outcome, "assumed"), "text");
+    const char *replicas = json_get_text(find_note(outcome, "replicas_assumed"), "text");
+    return links != NULL && replicas != NULL ? json_sprintf("%s %s", links, replicas)
+                                             : json_string(links != NULL ? links : replicas);
+}
+
 static json_t *row_of(struct outcome *outcome, const char *folder, const struct row_outage *outage)
 {
     const struct evidence *evidence = outcome->evidence;
@@ -410,11 +419,11 @@ static json_t *row_of(struct outcome *outcome, const char *folder, const struct 
            *bounds = json_object();
     json_object_update_new(
         row,
-        json_pack(
-            "{so,sf,so,so,sO*}", "folder", text_json_new(folder), "seconds",
-            (double)(evidence->began_ns != 0 ? evidence->ended_ns - evidence->began_ns : 0) / 1e9,
-            "figures", summary_figures_json(outcome, SCENARIO_REGION_ALL, NULL, bounds), "bounds",
-            bounds, "assumed", json_object_get(find_note(outcome, "assumed"), "text")));
+        json_pack("{so,sf,so,so,so*}", "folder", text_json_new(folder), "seconds",
+                  (double)(evidence->began_ns != 0 ? evidence->ended_ns - evidence->began_ns : 0) /
+                      1e9,
+                  "figures", summary_figures_json(outcome, SCENARIO_REGION_ALL, NULL, bounds),
+                  "bounds", bounds, "assumed", assumed_of(outcome)));
     if (outage == NULL || evidence->fault_count > 0)
         json_object_update_new(
             json_object_get(row, "cells"),

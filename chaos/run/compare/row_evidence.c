@@ -4,10 +4,13 @@
 
 #include "chaos/run/compare/comparison.h"
 
+#include <unistd.h>
+
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/program_output.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/run/run.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/report/facts.h"
 #include "chaos/verdict/report/note.h"
@@ -63,13 +66,17 @@ json_t *row_output(const struct outcome *outcome, const char *folder)
     const struct evidence *evidence = outcome->evidence;
     const struct user_row *crash = measure_find_instance_crash(outcome);
     char *of_program cleanup(text_release) = text_new("%s/exec.log", folder);
+    char *of_setup cleanup(text_release) = text_new("%s/" RUN_SETUP_LOG_NAME, folder);
     json_t *lines = json_array();
+    if (evidence->began_ns == 0 && outcome->scenario->setup != NULL)
+        quote_log(of_setup, true, lines);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
         char *path cleanup(text_release) = instance_log_new(outcome, folder, i);
         if (evidence->fault_count == 0 || (crash != NULL && crash->region == i))
             quote_log(path, true, lines);
     }
-    if (evidence->fault_count == 0 || evidence->crashed_ns != 0)
+    if (outcome->scenario->workload.exec != NULL &&
+        (evidence->fault_count == 0 || evidence->crashed_ns != 0))
         quote_log(of_program, json_array_size(lines) > 0, lines);
     return lines;
 }
@@ -95,12 +102,17 @@ json_t *row_setup(const struct outcome *outcome, const char *folder)
     json_each(note, outcome->notes)
         if (option_is_among(json_get_text(note, "code"), bytes_literal(CAUSES)))
             quote_note(note, lines);
-    buf_printf(&logs, "Logs: %s/exec.log", folder);
+    if (outcome->scenario->setup != NULL)
+        buf_printf(&logs, ", %s/" RUN_SETUP_LOG_NAME, folder);
+    if (outcome->scenario->workload.exec != NULL)
+        buf_printf(&logs, ", %s/exec.log", folder);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
         char *path cleanup(text_release) = instance_log_new(outcome, folder, i);
-        if (path != NULL)
+        if (path != NULL && access(path, F_OK) == 0)
             buf_printf(&logs, ", %s", path);
     }
-    json_array_append_new(lines, text_json_new(buf_text(&logs)));
+    char *line cleanup(text_release) = text_new("Logs:%s", buf_text(&logs) + (logs.len > 0));
+    if (logs.len > 0)
+        json_array_append_new(lines, text_json_new(line));
     return lines;
 }

@@ -100,7 +100,9 @@ static void add_remarks(json_t *comparison, const char *own_warning)
                  assumed != NULL ? " " : "", assumed != NULL ? assumed : "");
     overview_add(&remarks, "plain", "Thresholds",
                  *thresholds != 0 ? thresholds
-                                  : "None. Add your objectives, such as --failover 5s --rpo 2s.");
+                                  : "None. Add your objectives, such as --rto 60s --rpo 2s.");
+    if (json_get_text(settings, "tables") != NULL)
+        overview_add(&remarks, "plain", "Tables", json_get_text(settings, "tables"));
     overview_add(&remarks, "plain", "Assumed", setup);
     comparison_mark_estimates(json_object_get(comparison, "rows"), &remarks);
     if (own_warning != NULL)

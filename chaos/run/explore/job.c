@@ -430,6 +430,7 @@ static void on_line(void *context, struct bytes line)
                                             .service = json_get_text(screen, "service_url"),
                                             .endpoints = endpoints,
                                             .sandbox = job->program.sandbox,
+                                            .variables = (const char *const *)config->variables.at,
                                             .seed = config->seed,
                                             .tls = tls != NULL,
                                             .explores = true},

@@ -157,6 +157,11 @@ uint64_t evidence_cut_ns(const struct evidence *evidence)
     return end_ns != 0 ? end_ns : evidence->ended_ns;
 }
 
+bool evidence_missed_rate(const struct evidence *evidence)
+{
+    return evidence->requests_late > evidence->requests_due / 10;
+}
+
 bool evidence_fell_short(const struct evidence *evidence)
 {
     return (double)evidence->begun_per_s < 0.9 * (double)evidence->asked_per_s;

@@ -338,9 +338,10 @@ struct evidence {
     /* Operations a second that the scenario asked for, and that were begun; 0: it asked for none,
      * or there was no time to measure it. */
     uint64_t asked_per_s, begun_per_s;
-    bool exited;   /* an exec workload's program has ended */
-    int exit_code; /* with this; 128 + the signal */
-    bool cut_off;  /* it did not end by itself: the run was over, and a signal of ours ended it */
+    uint64_t requests_due, requests_late; /* of workload.requests; see struct sender_counts */
+    bool exited;                          /* an exec workload's program has ended */
+    int exit_code;                        /* with this; 128 + the signal */
+    bool cut_off; /* it did not end by itself: the run was over, and a signal of ours ended it */
     uint64_t crashed_ns; /* when it ended by itself with a code other than 0; 0: it did not */
     bool notes_crashes;  /* false: an older release saved the run */
     struct {
@@ -363,6 +364,8 @@ void evidence_event(struct evidence *evidence, uint64_t at_ns, uint8_t region, c
 uint64_t evidence_cut_ns(const struct evidence *evidence);
 /* Whether clients began clearly less than the scenario asked for. */
 bool evidence_fell_short(const struct evidence *evidence);
+/* Whether Tidemark has sent over a tenth of the workload's requests late, or not at all. */
+bool evidence_missed_rate(const struct evidence *evidence);
 /* A new one, zeroed; it does not move. NULL: there are SCENARIO_FAULTS_MAX. */
 struct evidence_fault *evidence_fault(struct evidence *evidence);
 /* Appends its target and its scope. */

@@ -20,6 +20,7 @@ enum gap_kind {
     GAP_CALLS_UNSEEN,      /* calls to DAX may have failed without a row */
     GAP_FAULTS_UNSEEN,     /* there were more faults than the evidence holds */
     GAP_OPERATIONS_UNREAD, /* some lines of the program's file of operations */
+    GAP_RATE_MISSED, /* Tidemark was overloaded, and so may have delayed the users' requests */
 
     GAP_OWN_PORT,        /* a stopped Region had clients whose failures the journal lacks */
     GAP_NOT_CONNECTED,   /* calls may have failed at an endpoint that was unreachable */

@@ -132,6 +132,8 @@ void judge_gaps(struct outcome *outcome)
     add_event(outcome, EVIDENCE_FAULTS_UNSEEN, GAP_FAULTS_UNSEEN);
     add_if(evidence->operations.unread.count > 0, outcome,
            (struct gap){GAP_OPERATIONS_UNREAD, .count = evidence->operations.unread.count});
+    add_if(evidence_missed_rate(evidence), outcome,
+           (struct gap){GAP_RATE_MISSED, .count = evidence->requests_late});
     add_tables(outcome);
     add_if(outcome->missing.self_refused > 0, outcome,
            (struct gap){GAP_SELF_REFUSED, .count = outcome->missing.self_refused});

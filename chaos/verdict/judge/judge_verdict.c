@@ -82,6 +82,7 @@ static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
 bool judge_doubts_operations(const struct outcome *outcome)
 {
     return outcome->evidence->operations.unread.count > 0 ||
+           evidence_missed_rate(outcome->evidence) ||
            (outcome->scenario->workload.must_recover && measure_find_unrecovered(outcome) != NULL);
 }
 

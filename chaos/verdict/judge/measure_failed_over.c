@@ -189,7 +189,8 @@ struct range measure_of_survived(const struct outcome *outcome)
         numbers_raise(&to_ns, fault->to_ns != 0 ? fault->to_ns : UINT64_MAX);
         stopped |= measure_stops_region(fault);
     }
-    if (to_ns == 0 || !evidence->exited || !evidence->notes_crashes)
+    bool has_ended = evidence->exited || evidence->requests_due > 0;
+    if (to_ns == 0 || !has_ended || !evidence->notes_crashes)
         return range_unknown(RANGE_NOTHING_TO_MEASURE);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];

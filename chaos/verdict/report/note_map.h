@@ -170,6 +170,8 @@ NOTE(ASSUMED, FIGURE, "Assumed", "Round trips {round_trips}<, replication lag {l
      "< (measured median {median_lag})>."
      "< AWS takes about a second: use --realistic{-unrealistic}.>"
      "< AWS takes about a second: set `realistic: true`{-unrealistic_scenario}.>")
+NOTE(REPLICAS_ASSUMED, FIGURE, "Assumed",
+     "Each table that your files keep in one Region has a replica in {regions} (--replicate).")
 NOTE(LAG_OVERFLOW, WARNING, "Assumed", "The backlog of {regions} exceeded log-bytes-max, so it "
      "arrived early, by snapshot.", "Raise that limit, or shorten the lag.")
 NOTE(UNKNOWN_NAMES, WARNING, "Sandbox", "The lookup of {names} failed, because the sandbox has no "
@@ -241,8 +243,8 @@ NOTE(MANUAL_POLICY, FIGURE, "Failover", "Under the policy `manual`, a failed che
 NOTE(TOO_BRIEF, FIGURE, "Failover", "Health checks can miss errors of less than {duration}.")
 NOTE(STAYED_HEALTHY, FIGURE, "Failover", "The switch considered {region} healthy all that time.")
 NOTE(USER_ERRORS, WARNING, "Users", "{-count}Of {requests} request[|s],< {failed} got a 5xx,>"
-     "< {unanswered} got no answer,>< {refused} found the switch full,>< in {periods} periods over "
-     "{duration}>.")
+     "< {unanswered} got no answer,>< {refused} exceeded the limit of open ones,>"
+     "< in {periods} periods over {duration}>.")
 NOTE(USERS_SERVED, FIGURE, "Users", "{requests} request[ was|s were] answered, none with a 5xx.")
 NOTE(CLIENT_ERRORS, WARNING, "Users",
      "{count} answer[|s] had a 4xx status, which is neither an error nor a recovery.")
@@ -372,6 +374,9 @@ DOUBT(NO_OPERATIONS, "The program reported no operations.",
       "Append them to the file in TIDEMARK_OPERATIONS, for example with `tidemark.load`.")
 DOUBT(OPERATIONS_UNREAD, "Line {line} of operations.log cannot be read, because {why}."
       "< Neither can {more} more.>", "Fix the lines that your program writes.")
+DOUBT(RATE_MISSED, "Tidemark could not keep the rate: it sent {late} request[|s] late or not at "
+      "all, which is over a tenth. So this run does not show how fast the service is.",
+      "Lower --rate or --jobs, or use a faster machine.")
 DOUBT(NO_RECOVERY, "The operations< named {name}> were not seen to recover< within the "
       "outage{-required}>.", "Send failed work to another Region, or make the outage longer."
       "< If the program waits on purpose, give the drill --no-failover.{-required}>")
@@ -631,7 +636,8 @@ NOTE(NO_OPERATION_WORKS, VERDICT, "", "{why}",
 NOTE(NO_CALL_WORKS, VERDICT, "", "{why}",
      "Fix the set-up first: check the names of the tables, and the Regions of your clients.")
 NOTE(NO_REPLICA, VERDICT, "", "{why}", "Declare a global table with a replica in each Region. "
-     "Tables of the same name in two stacks do not replicate.")
+     "Tables of the same name in two stacks do not replicate. To drill a table of one Region "
+     "before you migrate it, add --replicate REGION.")
 NOTE(FAULT_REFUSED, VERDICT, "", "fault {id} ({verb} {target}) could not be injected<: {evidence}>")
 NOTE(FAULT_MISSED, VERDICT, "", "fault {id} ({verb} {target}) hit nothing<: {evidence}>")
 NOTE(STOPPED, VERDICT, "", "stopped early: {why}")

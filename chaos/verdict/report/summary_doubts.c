@@ -38,6 +38,14 @@ static json_t *explain_home_counts(struct summary *summary, uint64_t regions)
                     facts_regions_json(summary->outcome, regions));
 }
 
+static json_t *explain_direct(struct summary *summary, const struct gap *gap)
+{
+    if (gap->kind == GAP_DIRECT_UNTIMED)
+        return note_add(summary, NOTE_DIRECT_UNTIMED);
+    return gap->kind == GAP_DIRECT_MISSING ? note_add(summary, NOTE_DIRECT_MISSING, gap->table)
+                                           : note_add(summary, NOTE_DIRECT_UNSETTLED, gap->table);
+}
+
 static json_t *explain_gap(struct summary *summary, const struct gap *gap,
                            enum scenario_metric metric)
 {
@@ -59,6 +67,8 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
         return note_add(summary, NOTE_FAULTS_UNSEEN, gap->text);
     case GAP_OPERATIONS_UNREAD:
         return summary_unread_operations(summary);
+    case GAP_RATE_MISSED:
+        return note_add(summary, NOTE_RATE_MISSED, gap->count);
     case GAP_OWN_PORT:
         return note_add(summary, NOTE_OWN_PORT, facts_regions_json(outcome, gap->regions));
     case GAP_NOT_CONNECTED:
@@ -90,11 +100,9 @@ static json_t *explain_gap(struct summary *summary, const struct gap *gap,
     case GAP_REPLICA_UNHEARD:
         return note_add(summary, NOTE_REPLICA_UNHEARD, gap->table, gap->text);
     case GAP_DIRECT_MISSING:
-        return note_add(summary, NOTE_DIRECT_MISSING, gap->table);
     case GAP_DIRECT_UNSETTLED:
-        return note_add(summary, NOTE_DIRECT_UNSETTLED, gap->table);
     case GAP_DIRECT_UNTIMED:
-        return note_add(summary, NOTE_DIRECT_UNTIMED);
+        return explain_direct(summary, gap);
     case GAP_EARLIER_MISSING:
         return note_add(summary, NOTE_EARLIER_WRITES_MISSING, gap->table, gap->count);
     case GAP_WRITES_UNEXPLAINED:

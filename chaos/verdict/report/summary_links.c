@@ -98,5 +98,7 @@ void summary_links(struct summary *summary)
     note_add(summary, NOTE_ASSUMED, span_json(round_trips), span_json(lags),
              median_ns > 0 ? note_duration(median_ns) : (json_t *)NULL, too_fast && has_option,
              too_fast && !has_option);
+    note_add(summary, NOTE_REPLICAS_ASSUMED,
+             facts_regions_json(summary->outcome, cluster->replicate));
     note_add(summary, NOTE_LAG_OVERFLOW, facts_regions_json(summary->outcome, overflowed));
 }

@@ -115,10 +115,11 @@ void summary_operations(struct summary *summary)
     note_add(summary, NOTE_LOSSES_UNTESTED,
              judge_only_reads(outcome) && outcome->evidence->harness == NULL);
     if (found->figures.fewest_operations < OPERATIONS_ENOUGH && unrecovered == NULL &&
+        (outcome->evidence->harness == NULL || outcome->evidence->fault_count > 0) &&
         (found->required || judge_has_threshold(outcome, METRIC_FAILOVER)))
         note_add(summary, NOTE_FEW_OPERATIONS, found->figures.fewest_operations);
     summary_unread_operations(summary);
-    if (unrecovered != NULL && log->unread.count == 0)
+    if (evidence_missed_rate(outcome->evidence) || (unrecovered != NULL && log->unread.count == 0))
         summary_explain_operations(summary);
 }
 
@@ -151,7 +152,9 @@ void summary_explain_operations(struct summary *summary)
     const struct operation_figures *found = &outcome->operations;
     const struct recovery_bound *most = &found->figures.most;
     bool of_switch = evidence->operations.source == OPERATIONS_OF_SWITCH;
-    if (found->began_earlier)
+    if (evidence_missed_rate(evidence))
+        note_add(summary, NOTE_RATE_MISSED, evidence->requests_late);
+    else if (found->began_earlier)
         note_add(summary, NOTE_BEGAN_EARLIER);
     else if (most->doubt == RECOVERY_HANGING && most->disturbance == NULL && evidence->ongoing)
         note_add(summary, NOTE_STILL_WAITING);

@@ -47,7 +47,8 @@ static void add_requests(struct summary *summary)
              counts[USER_UNANSWERED], counts[USER_REFUSED], users->period_count,
              users->period_count > 1 ? summary_figure(summary, METRIC_USER_OUTAGE) : NULL);
     note_add(summary, NOTE_USERS_SERVED, users->bad == 0 ? users->good : 0);
-    note_add(summary, NOTE_CLIENT_ERRORS, counts[USER_CLIENT_ERROR]);
+    if (!summary->outcome->scenario->service.has_sender) /* then they are failed operations */
+        note_add(summary, NOTE_CLIENT_ERRORS, counts[USER_CLIENT_ERROR]);
     note_add(summary, NOTE_USERS_UNJUDGED,
              counts[USER_WAITING] + counts[USER_LEFT] + counts[USER_UPGRADED], counts[USER_WAITING],
              counts[USER_LEFT], counts[USER_UPGRADED]);

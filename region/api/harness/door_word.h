@@ -22,6 +22,7 @@
 
 /* Marks the requests of `tidemark tables`. Home rules and reports neither judge nor count them. */
 #define LOAD_HEADER "x-tidemark-load"
+#define LOAD_SETUP "setup" /* its value during a user's set-up, which writes in any form */
 /* Marks the requests of chaos/aws. The answer has it too where a fault has made the error. */
 #define INJECTED_HEADER "x-tidemark-injected"
 #define INJECTED_POLL "poll"     /* its value in a request with op.polls */

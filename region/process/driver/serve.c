@@ -264,7 +264,8 @@ void serve_request(struct serve *serve, struct exchange *exchange)
     op->exempt = of_loader && !is_charged(http);
     op->of_service = of_service && !op->caller;
     op->polls = op->of_service && is_poll(http);
-    op->loads = op->kind == OP_BATCH_WRITE_ITEM && of_loader;
+    op->loads = of_loader && (op->kind == OP_BATCH_WRITE_ITEM ||
+                              bytes_is(http_request_header(http, LOAD_HEADER), LOAD_SETUP));
     if (!admit(serve, http, op, op->direct ? 0 : door_word_strike(word))) {
         finish(serve, request, op);
         return;

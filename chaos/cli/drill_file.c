@@ -1,0 +1,214 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Reads the section `drill` of a cluster's file. Its keys come from the table of options, so a new
+ * option has its key at once. An option on the command line replaces all values of its key. */
+
+#include "chaos/cli/drill.h"
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/value.h"
+#include "chaos/cluster/config/config_table.h"
+#include "chaos/scenario/fields.h"
+#include "chaos/scenario/request_list.h"
+#include "conflict/base/alloc.h"
+
+#define PROGRAM_KEY "exec"
+
+struct section_reader {
+    struct reader reader;
+    struct drill_arguments *arguments;
+    const bool *given;              /* by the index of the option's row */
+    bool has_program, has_requests; /* the command line has */
+};
+
+/* ---- Keys ---- */
+
+static bool is_top_level(const char *key)
+{
+    for (uint32_t i = 0; i < config_table_count; i++)
+        if (strcmp(config_table[i].key, key) == 0)
+            return true;
+    return false;
+}
+
+/* NULL: the section has no key for this row. */
+static const char *key_of(const struct option_row *row, struct arena *arena)
+{
+    if (row->name == NULL || row->key != NULL)
+        return row->name != NULL && *row->key != 0 ? row->key : NULL;
+    char *key = bytes_copy_text(arena, bytes_text(row->name));
+    for (char *dash; (dash = strchr(key, '-')) != NULL;)
+        *dash = '_';
+    return is_top_level(key) ? NULL : key;
+}
+
+/* NULL: the section lacks the row's key and its alias. */
+static const struct node *find_value(struct drill_file *file, const struct option_row *row)
+{
+    const char *key = key_of(row, &file->arena);
+    const struct node *node = key != NULL ? node_find(file->section, key) : NULL;
+    return node == NULL && row->alias != NULL ? node_find(file->section, row->alias) : node;
+}
+
+/* Returns the row of a key, or refuses the key and returns NULL. */
+static const struct option_row *find_row(struct reader *reader, const struct node *node)
+{
+    const char *keys[OPTION_ROWS_MAX] = {PROGRAM_KEY};
+    uint32_t count = 1;
+    for (const struct option_row *row = drill_options; row->help != NULL; row++) {
+        if ((keys[count] = key_of(row, reader->arena)) == NULL)
+            continue;
+        if (strcmp(keys[count++], node->key) == 0 ||
+            (row->alias != NULL && strcmp(row->alias, node->key) == 0))
+            return row;
+    }
+    struct node key = *node; /* its value may begin in a later line */
+    key.line = node->key_line;
+    if (is_top_level(node->key))
+        reader_fail(reader, &key, "move this key out of `drill`, to the top level of the file");
+    else
+        field_unknown(reader, node, keys, count);
+    return NULL;
+}
+
+/* Returns the reason in "--OPTION: REASON". */
+static const char *reason_of(const char *mistake)
+{
+    return mistake + strcspn(mistake, " ") + 1;
+}
+
+/* ---- Values ---- */
+
+/* Makes the path of a body's file begin at the folder of the cluster's file. */
+static const char *place_body(struct reader *reader, const struct node *request)
+{
+    const char *body = request_find_body(request->text);
+    struct node path = *request;
+    if (*body != '@' || body[1] == 0)
+        return request->text;
+    path.text = body + 1 + strspn(body + 1, " ");
+    const char *placed = reader_path(reader, &path);
+    char *text cleanup(text_release) = text_new("%.*s%s", (int)(body + 1 - request->text),
+                                                request->text, placed != NULL ? placed : "");
+    return bytes_copy_text(reader->arena, bytes_text(text));
+}
+
+static void take_value(struct section_reader *section, const struct option_row *row,
+                       const struct node *node)
+{
+    struct reader *reader = &section->reader;
+    struct buf mistake cleanup(buf_deinit) = {0};
+    const char *text = node->text;
+    bool truth = true;
+    if (!reader_wants(reader, node, NODE_SCALAR,
+                      node->key != NULL ? "a single value" : "a text in quotes"))
+        return;
+    bool is_truth = value_bool(bytes_text(text), &truth);
+    if (row->kind == OPTION_TRUTH && !is_truth)
+        reader_fail(reader, node, "expected true or false, but this is '%.64s'", text);
+    else if (node_is_null(node))
+        reader_fail(reader, node, "no value: expected %s", row->value);
+    else if (!truth && (row->kind == OPTION_TRUTH || row->optional))
+        return;
+    else if (row->take != NULL)
+        row->take(section->arguments, is_truth ? NULL : (char *)(uintptr_t)text, NULL);
+    else if (!option_take(row, section->arguments,
+                          strcmp(row->name, "request") == 0 ? place_body(reader, node) : text,
+                          &mistake))
+        reader_fail(reader, node, "%s", reason_of(buf_text(&mistake)));
+}
+
+static void read_headers(struct section_reader *section, const struct node *node)
+{
+    struct scenario_workload workload = {0};
+    uint32_t errors = section->reader.errors;
+    scenario_read_headers(&section->reader, node, &workload);
+    for (uint32_t i = 0; i < workload.headers.count && section->reader.errors == errors; i++)
+        option_append(&section->arguments->plan.headers, workload.headers.at[i],
+                      strlen(workload.headers.at[i]));
+}
+
+static void read_option(struct section_reader *section, const struct node *node)
+{
+    const struct option_row *row = find_row(&section->reader, node);
+    if (row == NULL || section->given[row - drill_options] ||
+        (section->has_program && option_is_among(row->name, bytes_literal("request|header|rate"))))
+        return;
+    bool repeats = row->optional || row->kind == OPTION_LIST || row->kind == OPTION_ARRAY ||
+                   row->kind == OPTION_PAIRS;
+    if (strcmp(row->name, "header") == 0)
+        read_headers(section, node);
+    else if (node->kind != NODE_LIST || !repeats)
+        take_value(section, row, node);
+    else
+        for (const struct node *at = node->first; at != NULL; at = at->next)
+            take_value(section, row, at);
+}
+
+static void read_program(struct section_reader *section, const struct node *node)
+{
+    struct scenario_workload workload = {0};
+    uint32_t errors = section->reader.errors;
+    scenario_read_exec(&section->reader, node, &workload);
+    if (node->text != NULL && (strstr(node->text, " {url}") || strstr(node->text, "={url}")))
+        reader_fail(&section->reader, node,
+                    "{url} is replaced only in a list of words: give one, or write "
+                    "$TIDEMARK_SERVICE_URL");
+    if (section->reader.errors > errors || section->has_program || section->has_requests)
+        return;
+    for (const char *const *word = workload.exec; *word != NULL; word++)
+        option_append(&section->arguments->plan.program, *word, strlen(*word));
+}
+
+/* ---- The section ---- */
+
+static bool read_section(struct drill_arguments *arguments, const bool *given, struct buf *error)
+{
+    struct drill_file *file = &arguments->file;
+    struct scenario no_cluster = {0};
+    struct section_reader section = {
+        {file->path, &file->arena, error, .scenario = &no_cluster, .reads_files = true},
+        arguments,
+        given,
+        json_array_size(arguments->plan.program) > 0,
+        arguments->plan.requests != NULL};
+    if (node_is_null(file->section))
+        return true;
+    if (!reader_wants(&section.reader, file->section, NODE_MAP, "lines such as 'rto: 60s'"))
+        return false;
+    for (const struct node *at = file->section->first; at != NULL; at = at->next)
+        (strcmp(at->key, PROGRAM_KEY) == 0 ? read_program : read_option)(&section, at);
+    return section.reader.errors == 0;
+}
+
+bool drill_file_read(struct drill_arguments *arguments, const bool *given)
+{
+    struct drill_file *file = &arguments->file;
+    struct buf error cleanup(buf_deinit) = {0};
+    struct node *documents[DOCUMENTS_MAX];
+    uint32_t count = 0;
+    file->path = arguments->plan.file;
+    bool good = document_read_file(file->path, CONFIG_FILE_BYTES_MAX + 1, &file->text, &error) &&
+                (file->text.len > CONFIG_FILE_BYTES_MAX || /* config_read refuses that */
+                 document_parse(&file->arena, file->path, buf_view(&file->text),
+                                DOCUMENT_FULL | DOCUMENT_MAY_BE_EMPTY, documents, &count, &error));
+    file->section = good && count > 0 ? node_find(documents[0], "drill") : NULL;
+    if (good && (file->section == NULL || read_section(arguments, given, &error)))
+        return true;
+    return drill_refuse(REFUSAL_BAD_SETTING, "%.*s", (int)error.len - 1, buf_text(&error));
+}
+
+void drill_file_locate(struct drill_file *file, const bool *given, struct buf *error)
+{
+    char *mistake cleanup(text_release) = xstrdup(buf_text(error));
+    for (const struct option_row *row = drill_options; row->help != NULL; row++) {
+        const struct node *node = given[row - drill_options] ? NULL : find_value(file, row);
+        struct bytes rest = bytes_text(mistake);
+        if (node == NULL || !text_take_prefix(&rest, "--") || !text_take_prefix(&rest, row->name) ||
+            !text_take_prefix(&rest, ": "))
+            continue;
+        buf_reset(error);
+        buf_printf(error, "%s:%u: drill.%s: %s", file->path, node->key_line, node->key,
+                   reason_of(mistake));
+    }
+}

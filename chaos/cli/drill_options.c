@@ -1,0 +1,369 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lists the options of `tidemark drill`, reads them from the command line and from a file, and
+ * checks their values. */
+
+#include "chaos/cli/drill.h"
+
+#include <unistd.h>
+
+#include "chaos/base/text/document.h"
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/table_name.h"
+#include "chaos/base/text/text.h"
+#include "chaos/base/text/value.h"
+#include "chaos/cluster/config/config_table.h"
+#include "chaos/scenario/realistic.h"
+#include "chaos/scenario/request_list.h"
+#include "chaos/scenario/variables.h"
+#include "conflict/base/alloc.h"
+#include "region/api/harness/home_json.h"
+
+static void take_no_failover(void *arguments, char *table, struct argp_state *state)
+{
+    (void)state;
+    struct drill_plan *plan = &((struct drill_arguments *)arguments)->plan;
+    if (table == NULL)
+        plan->no_failover = true;
+    else
+        option_append(&plan->no_failover_tables, table, strlen(table));
+}
+
+#define MEMBER(member) OPTION_MEMBER(struct drill_arguments, member)
+#define THRESHOLD THRESHOLD_MEMBER(struct drill_arguments, thresholds)
+// clang-format off
+/* The first group must fit on the help's first screen. */
+const struct option_row drill_options[] = {
+    {.help = "A first drill:", .group = 1},
+    {"tables", "PATH", "Your template, cdk.out or project folder", MEMBER(sources.tables)},
+    {"service", "COMMAND", "Run your service in each Region, on $PORT", OPTION_COMMANDS,
+     .offset = offsetof(struct drill_arguments, services)},
+    {"request", "'METHOD /PATH [BODY|@FILE]'",
+     "Send it ten times a second, each time with a new {id}; several take turns",
+     MEMBER(plan.requests), .key = "requests"},
+    {"sandbox", NULL, "Give AWS's own host names to the cluster", MEMBER(sandbox)},
+    {"routing", "SETTING[,...]",
+     "template for the Route 53 settings of --tables, or route53 for the usual ones",
+     MEMBER(routing), .abbreviations = {"ro", "rou", "rout"}},
+    {"rto", "TIME", "Your users must be served again within this time", THRESHOLD,
+     .alias = "failover"},
+    {"rpo", "N|TIME", "At most N writes may be lost, or none older than TIME", THRESHOLD,
+     .abbreviations = {"r"}},
+    {"jobs", "N", "Run N outages at once (default: 1)", MEMBER(jobs), .low = 1,
+     .high = SERIES_JOBS_MAX, .initial = 1},
+    {.help = "The outage:", .group = 2},
+    {"outages", "all|A,B", "Try these outages, each on a cluster of its own; implies --realistic",
+     MEMBER(plan.outages)},
+    {"lose", "REGION", "The Region that fails (default with --outages: the first)",
+     MEMBER(plan.region)},
+    {"disk", NULL, "Without --outages: the Region loses its disk too", MEMBER(plan.disk)},
+    {"for", "TIME", "How long an outage lasts (default with --outages: 20s, or as long as your "
+     "thresholds and the routing need)", MEMBER(plan.down)},
+    {"before", "TIME",
+     "How long to wait before the outage (default: 5s). The wait begins with the first operation "
+     "that succeeds, or the first write in that Region or of that home",
+     MEMBER(plan.before), .abbreviations = {"b"}},
+    {"after", "TIME",
+     "How long the program may go on afterwards (default: 15s, or as long as the routing needs)",
+     MEMBER(plan.after), .abbreviations = {"a"}},
+    {.help = "The cluster:", .group = 3},
+    {"items", "TABLE=PATH", "The items of such a table; repeatable", MEMBER(sources.items)},
+    {"parameters", "NAME=VALUE", "A parameter of the templates; repeatable",
+     MEMBER(sources.parameters)},
+    {CONFIG_REPLICATE_OPTION, MEMBER(replicate)},
+    {"cluster", "FILE", "Take the whole cluster from a file of `tidemark up --config`, and "
+     "options from its section `drill`",
+     MEMBER(cluster_file), .key = ""},
+    {"homes", "FILE", "Like --cluster, but ignore the file's witness and tables",
+     MEMBER(homes), .hidden = true, .key = ""},
+    {"config", "FILE", "The same as --homes", MEMBER(homes), .hidden = true, .key = ""},
+    {"mode", "MODE", "Use this mode for all tables: " HOME_MODES_EXPECTED, MEMBER(plan.mode),
+     .abbreviations = {"m"}},
+    {"control", "URL", "Without a file, copy the rules, Regions and link delays of this cluster "
+     "(default without --outages: $TIDEMARK_CONTROL, else 127.0.0.1:8474)",
+     MEMBER(cluster.control), .letter = 'c', .abbreviations = {"c", "co", "con"}, .key = ""},
+    {"regions", "A,B", "Use these Regions (default with --outages: those of the tables)",
+     MEMBER(regions), .abbreviations = {"re"}},
+    {"realistic", NULL, REALISTIC_HELP, MEMBER(realistic)},
+    {.help = "Your service and its users:", .group = 4},
+    {CONFIG_HEALTH_OPTION, MEMBER(health), .abbreviations = {"hea"}},
+    {"header", "'NAME: VALUE'", "Add this header to each --request; repeatable",
+     MEMBER(plan.headers), .key = "headers"},
+    {"rate", "N", "Send N requests a second, whether or not earlier ones have ended (default: 10)",
+     MEMBER(plan.rate)},
+    {"setup", "COMMAND", "A shell command that runs before the service starts, such as one that "
+     "seeds the tables", MEMBER(plan.setup)},
+    {"setup-timeout", "TIME", "How long it may take (default: 1m)", MEMBER(plan.setup_timeout)},
+    {"env", "NAME=VALUE", "A variable for the service and all your other commands; repeatable",
+     MEMBER(variables)},
+    {.help = "Further thresholds (at most):", .group = 5},
+    {"strays", "N", "Writes outside a home that serves (default: 0)", THRESHOLD},
+    {"routed", NULL, "The writes must show that routing by home rules works", MEMBER(plan.routed)},
+    {"at-risk", "N|TIME", "The peak of the unreplicated writes before the loss, or of their age",
+     THRESHOLD},
+    {"missing", "N", "Acknowledged writes that are lost or overwritten", THRESHOLD},
+    {"error-span", "TIME", "From the first bad request to the last", THRESHOLD,
+     .abbreviations = {"e"}},
+    {"unretried", "N", "Failed writes without a retry", THRESHOLD},
+    {"takeover", "TIME", "From the loss to the first write elsewhere", THRESHOLD,
+     .abbreviations = {"t", "ta"}},
+    {"failback", "TIME", "From the return to the last write elsewhere", THRESHOLD},
+    {"user-outage", "TIME", "From the users' first error to their last", THRESHOLD,
+     .abbreviations = {"u"}},
+    {"both-wrote", "TIME", "The time of writes in two Regions at once", THRESHOLD},
+    {"judge", "TABLE", "Apply --routed, --rpo, --at-risk, --missing and --rto to this table "
+     "alone; repeatable", MEMBER(plan.tables), .abbreviations = {"j"}},
+    {"only-table", "TABLE", "Leave all other tables, such as those of leases, out of the verdict; "
+     "repeatable", MEMBER(plan.only_tables)},
+    {"no-failover", "TABLE", "The program, or this table, waits for the Region on purpose; "
+     "repeatable", .take = take_no_failover, .optional = true},
+    {.help = "The run:", .group = 6},
+    {"check", "COMMAND", "A shell command that checks your data in the end. $TIDEMARK_LOST names "
+     "the file of the missing writes", MEMBER(plan.check)},
+    {"check-timeout", "TIME", "How long it may take (default: 1m)", MEMBER(plan.check_timeout)},
+    {"repeat", "N", "Run each outage with N seeds, and show its worst run", MEMBER(repeat),
+     .low = 1, .high = COMPARISON_REPEAT_MAX, .initial = 1, .abbreviations = {"rep"}},
+    {"json", NULL, "Print the table of outages as JSON", MEMBER(json)},
+    {"allow-port", "PORT", SANDBOX_PORT_HELP, MEMBER(allowed_ports)},
+    {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
+    {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print),
+     .abbreviations = {"p"}},
+    {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
+     MEMBER(plan.seed), .high = INT64_MAX, .initial = 1, .letter = 's', .abbreviations = {"se"},
+     .key = "seed"},
+    {"out", "DIR", "Write the reports here (default: runs/drill/TIME)", MEMBER(out), .letter = 'o',
+     .abbreviations = {"o", "ou"}},
+    {PUBLISH_TITLE_OPTION, MEMBER(publish.title)},
+    {PUBLISH_MARKDOWN_OPTION, MEMBER(publish.markdown)},
+    {PUBLISH_NO_VALUES_OPTION, MEMBER(publish.no_values)},
+    {"quiet", NULL, "Print no progress", MEMBER(quiet), .letter = 'q'},
+    {0},
+};
+// clang-format on
+
+#define USAGE_OF_SERVICE "--tables PATH --service COMMAND --request 'GET /'"
+#define USAGE_OF_ALL "--outages all --tables PATH -- PROGRAM..."
+#define USAGE_OF_ONE "--lose REGION --for TIME -- PROGRAM..."
+
+static const char *write_help(struct buf *to)
+{
+    buf_append_text(to, "Lets a Region fail under your service or program, and reports the "
+                        "failover time and the missing writes. Alone, it reads " DRILL_FILE
+                        ".\vOutages:\n");
+    for (size_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+        option_list_command(drill_outages[i].row.name, drill_outages[i].row.about, to);
+    buf_append_text(
+        to, "\nWith --request or a file's section `drill`, the default is all outages. `tidemark "
+            "drill " USAGE_OF_ONE "` runs a single crash.\n\n"
+            "--service also takes REGION=URL, for an instance that you run yourself. --routing "
+            "also takes failover (default), nearest, manual and KEY=VALUE, such as ttl=5s or "
+            "port=8080.\n\n"
+            "A program works until it gets SIGTERM, and may report its operations in the file "
+            "$TIDEMARK_OPERATIONS. Without --cluster or --tables, it "
+            "makes its tables. It finds a service at TIDEMARK_SERVICE_URL, or as {url} in its "
+            "arguments, and the cluster "
+            "at AWS_ENDPOINT_URL_DYNAMODB. An older SDK ignores that variable: use "
+            "--sandbox, or pass it the value as its endpoint.\n\n"
+            "Exit code: 0 pass, 1 wrong data, strays or a crash of the program, 2 not "
+            "understood or an error of the run, 3 unknown, 4 too slow.");
+    return buf_text(to);
+}
+
+/* ---- Values. Each mistake begins with "--OPTION: ", for drill_file_locate ---- */
+
+static bool check_time(const char *option, const char *time, struct buf *error)
+{
+    uint64_t ns;
+    return time == NULL || (value_time(bytes_text(time), &ns) && ns > 0) ||
+           text_fail(error, "--%s: expected a time above 0, such as 5s or 500ms", option);
+}
+
+static bool check_command(const char *option, const char *command, struct buf *error)
+{
+    json_t *text cleanup(json_release) = json_string(command);
+    return command == NULL || json_string_length(text) > 0 ||
+           text_fail(error, "--%s: expected a command in UTF-8", option);
+}
+
+static bool check_table_names(const char *option, const json_t *tables, struct buf *error)
+{
+    json_each(table, tables)
+        if (!table_name_allowed(json_string_value(table)))
+            return text_fail(error, "--%s: expected " TABLE_NAME_EXPECTED, option);
+    return true;
+}
+
+static bool check_variables(const json_t *pairs, struct buf *error)
+{
+    struct buf reason cleanup(buf_deinit) = {0};
+    json_each(pair, pairs)
+        if (!variables_check(json_string_value(pair), &reason))
+            return text_fail(error, "--env: %s", buf_text(&reason));
+    return true;
+}
+
+static bool check_requests(const struct drill_plan *plan, struct buf *error)
+{
+    struct request_list list cleanup(request_list_deinit) = {0};
+    struct buf reason cleanup(buf_deinit) = {0};
+    double rate = REQUEST_RATE_DEFAULT;
+    json_each(header, plan->headers)
+        if (!request_list_add_header(&list, json_string_value(header), &reason))
+            return text_fail(error, "--header: %s", buf_text(&reason));
+    json_each(request, plan->requests)
+        if (!request_list_add(&list, json_string_value(request), true, &reason))
+            return text_fail(error, "--request: %s", buf_text(&reason));
+    return ((plan->rate == NULL || value_frequency(bytes_text(plan->rate), &rate)) && rate >= 1 &&
+            rate <= REQUEST_RATE_MAX) ||
+           text_fail(error, "--rate: expected from 1 to %d requests a second", REQUEST_RATE_MAX);
+}
+
+static bool check_values(struct drill_arguments *arguments, struct buf *error)
+{
+    struct drill_plan *plan = &arguments->plan;
+    if (plan->mode != NULL && home_mode_find(bytes_text(plan->mode)) == HOME_MODE_COUNT)
+        return text_fail(error, "--mode: expected " HOME_MODES_EXPECTED);
+    if (plan->units != NULL && !scenario_units_find(bytes_text(plan->units), &(uint8_t){0}))
+        return text_fail(error, "--units: expected " SCENARIO_UNITS_EXPECTED);
+    return check_command("check", plan->check, error) &&
+           check_command("setup", plan->setup, error) &&
+           check_table_names("no-failover", plan->no_failover_tables, error) &&
+           check_table_names("judge", plan->tables, error) &&
+           check_table_names("only-table", plan->only_tables, error) &&
+           thresholds_read(arguments->thresholds, &plan->thresholds, error) &&
+           check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
+           check_time("after", plan->after, error) &&
+           check_time("check-timeout", plan->check_timeout, error) &&
+           check_time("setup-timeout", plan->setup_timeout, error) &&
+           check_variables(arguments->variables, error) && check_requests(plan, error);
+}
+
+/* ---- The whole ---- */
+
+static bool read_outages(struct drill_arguments *arguments)
+{
+    const struct drill_plan *plan = &arguments->plan;
+    uint32_t chosen =
+        plan->outages != NULL ? 0 : 1U << (plan->disk ? DRILL_DESTROYED : DRILL_CRASH);
+    char *names cleanup(text_release) = plan->outages != NULL ? xstrdup(plan->outages) : NULL;
+    if (names == NULL && (arguments->jobs > 1 || arguments->repeat > 1))
+        return drill_refuse(REFUSAL_CONFLICTING_OPTIONS, "--jobs and --repeat need --outages");
+    if (names != NULL && plan->disk)
+        return drill_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                            "leave out --disk: it is the outage `destroyed`");
+    for (char *rest = names, *name; (name = strsep(&rest, ",")) != NULL;) {
+        uint32_t named = 0;
+        for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+            named |=
+                (uint32_t)(strcmp(name, "all") == 0 || strcmp(name, drill_outages[i].row.name) == 0)
+                << i;
+        chosen |= named;
+        if (named != 0)
+            continue;
+        struct buf all cleanup(buf_deinit) = {0};
+        for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+            buf_printf(&all, "%s%s", i > 0 ? "," : "", drill_outages[i].row.name);
+        return drill_refuse(REFUSAL_NO_SUCH_OUTAGE,
+                            "--outages: there is no outage '%s'; expected all, or some of %s", name,
+                            buf_text(&all));
+    }
+    for (uint32_t i = 0; i < DRILL_OUTAGE_COUNT; i++)
+        if (chosen >> i & 1)
+            arguments->outages[arguments->outage_count++] = &drill_outages[i].row;
+    return true;
+}
+
+static bool refuse_usage(const struct drill_plan *plan)
+{
+    if (plan->file != NULL && plan->requests == NULL && json_array_size(plan->program) == 0)
+        return drill_refuse(REFUSAL_BAD_USAGE,
+                            "%s names no users: add a line such as `drill: {requests: [GET /]}`, "
+                            "or give --request or -- PROGRAM...",
+                            plan->file);
+    return drill_refuse(REFUSAL_BAD_USAGE,
+                        "expected tidemark drill " USAGE_OF_SERVICE
+                        "\nor tidemark drill " USAGE_OF_ALL "\nor tidemark drill " USAGE_OF_ONE
+                        "\nor " DRILL_FILE " in the working directory");
+}
+
+static bool check_usage(const struct drill_plan *plan)
+{
+    bool has_program = json_array_size(plan->program) > 0;
+    if ((!has_program && plan->requests == NULL) ||
+        (plan->outages == NULL && (plan->region == NULL || plan->down == NULL)))
+        return refuse_usage(plan);
+    if (has_program && plan->requests != NULL)
+        return drill_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                            "the requests take the place of a program: leave out one of them");
+    if (has_program && (plan->headers != NULL || plan->rate != NULL))
+        return drill_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                            "--header and --rate are for --request: a program sends its own");
+    return true;
+}
+
+/* Chooses the file. The one in the working directory is for a command line that is no whole drill.
+ */
+static bool choose_file(struct drill_arguments *arguments)
+{
+    struct drill_plan *plan = &arguments->plan;
+    bool is_whole = json_array_size(plan->program) > 0 ||
+                    (plan->requests != NULL && arguments->services != NULL);
+    if (arguments->cluster_file != NULL && arguments->homes != NULL)
+        return drill_refuse(REFUSAL_CONFLICTING_OPTIONS,
+                            "--cluster has the rules too: leave out --homes and --config");
+    if (!is_whole && arguments->cluster_file == NULL && arguments->homes == NULL &&
+        access(DRILL_FILE, F_OK) == 0)
+        arguments->cluster_file = DRILL_FILE;
+    plan->file = arguments->cluster_file != NULL ? arguments->cluster_file : arguments->homes;
+    return true;
+}
+
+bool drill_read_arguments(int argc, char **argv, struct drill_arguments *arguments,
+                          struct buf *error)
+{
+    struct drill_plan *plan = &arguments->plan;
+    struct option_words words;
+    struct buf help cleanup(buf_deinit) = {0};
+    const struct option_command command = {"tidemark drill", drill_options, "[-- PROGRAM...]",
+                                           .help = write_help(&help)};
+    int ours = 1;
+    while (ours < argc && strcmp(argv[ours], "--") != 0)
+        ours++;
+    option_parse(&command, ours, argv, arguments, &words);
+    if (words.count > 0)
+        return refuse_usage(plan);
+    for (int i = ours + 1; i < argc; i++) {
+        if (json_array_append_new(plan->program, json_string(argv[i])) != 0)
+            return text_fail(error, "word %d of the program is not UTF-8", i - ours);
+    }
+    if (!choose_file(arguments) || (plan->file != NULL && !drill_file_read(arguments, words.given)))
+        return false;
+    bool is_single = plan->region != NULL && plan->down != NULL;
+    if (plan->outages == NULL &&
+        (arguments->file.section != NULL || (plan->requests != NULL && !is_single)))
+        plan->outages = xstrdup("all");
+    if (!check_usage(plan))
+        return false;
+    if (check_values(arguments, error))
+        return read_outages(arguments);
+    drill_file_locate(&arguments->file, words.given, error);
+    return false;
+}
+
+void drill_arguments_deinit(struct drill_arguments *arguments)
+{
+    struct drill_plan *plan = &arguments->plan;
+    json_t *const owned[] = {plan->parts,         plan->program,       plan->requests,
+                             plan->headers,       plan->tables,        plan->no_failover_tables,
+                             plan->only_tables,   plan->table_names,   arguments->thresholds,
+                             arguments->services, arguments->variables};
+    for (size_t i = 0; i < array_len(owned); i++)
+        json_decref(owned[i]);
+    free(plan->outages);
+    free(arguments->routing);
+    free(arguments->warning);
+    free(arguments->allowed_ports);
+    free(arguments->replicate);
+    sources_deinit(&arguments->sources);
+    buf_deinit(&arguments->file.text);
+    arena_deinit(&arguments->file.arena);
+}

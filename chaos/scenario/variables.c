@@ -1,0 +1,65 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/scenario/variables.h"
+
+#include "chaos/base/text/text.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+#define NAME_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-"
+
+/* Whether Tidemark sets the variable for each command, so that the user's value would be lost. */
+static bool is_set_by_tidemark(const char *pair)
+{
+    static const char *const starts[] = {
+        "PORT=", "AWS_REGION=", "AWS_DEFAULT_REGION=", "AWS_ENDPOINT_URL_DYNAMODB", "TIDEMARK_"};
+    for (size_t i = 0; i < array_len(starts); i++)
+        if (bytes_starts_with(bytes_text(pair), bytes_text(starts[i])))
+            return true;
+    return false;
+}
+
+bool variables_check(const char *pair, struct buf *error)
+{
+    int len = (int)strspn(pair, NAME_CHARACTERS);
+    json_t *text cleanup(json_decrefp) = json_string(pair);
+    if (len == 0 || pair[len] != '=')
+        return text_fail(error, "expected NAME=VALUE, with a name of letters, digits, _, . and -");
+    if (text == NULL || strlen(pair) > VARIABLE_BYTES_MAX)
+        return text_fail(error, "expected at most %d KiB of UTF-8", VARIABLE_BYTES_MAX >> 10);
+    return !is_set_by_tidemark(pair) ||
+           text_fail(error, "leave out %.*s: Tidemark sets it%s", len, pair,
+                     *pair == 'P' ? ". For a fixed port, use the service's setting `port`" : "");
+}
+
+struct scenario_texts variables_read(struct reader *reader, const struct node *map)
+{
+    if (!reader_wants(reader, map, NODE_MAP, "lines such as 'TABLE_NAME: orders'"))
+        return (struct scenario_texts){0};
+    const char **pairs = arena_array(reader->arena, const char *, map->count + 1);
+    uint32_t count = 0;
+    if (map->count > VARIABLES_MAX)
+        reader_fail(reader, map, "expected at most %d variables", VARIABLES_MAX);
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        struct buf reason cleanup(buf_deinit) = {0};
+        if (!reader_wants(reader, at, NODE_SCALAR, "a single value"))
+            continue;
+        char *pair cleanup(text_release) = text_new("%s=%s", at->key, at->text);
+        if (variables_check(strchr(at->key, '=') == NULL ? pair : "", &reason))
+            pairs[count++] = bytes_copy_text(reader->arena, bytes_text(pair));
+        else
+            reader_fail(reader, at, "%s", buf_text(&reason));
+    }
+    return (struct scenario_texts){pairs, count};
+}
+
+void scenario_read_env(struct reader *reader, const struct node *node, void *into)
+{
+    ((struct scenario *)into)->variables = variables_read(reader, node);
+}
+
+json_t *scenario_schema_env(void)
+{
+    return json_pack("{s:s, s:i, s:{s:[s, s, s]}}", "type", "object", "maxProperties",
+                     VARIABLES_MAX, "additionalProperties", "type", "string", "number", "boolean");
+}

@@ -1,0 +1,17 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef SCENARIO_VARIABLES_H
+#define SCENARIO_VARIABLES_H
+
+/* The key `env` of a scenario or of a cluster's file: the environment variables that all of the
+ * user's commands get. Each is kept as NAME=VALUE. */
+
+#include "chaos/scenario/fields.h"
+
+enum { VARIABLES_MAX = 256, VARIABLE_BYTES_MAX = 32 << 10 };
+
+/* False: `error` has the reason. It never quotes the value, which may be a secret. */
+bool variables_check(const char *pair, struct buf *error);
+/* Reads a mapping of names to values. The texts lie in the reader's arena. */
+struct scenario_texts variables_read(struct reader *reader, const struct node *map);
+
+#endif

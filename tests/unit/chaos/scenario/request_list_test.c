@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The texts of --request and --header: what is sent for each, what is refused, and the limits. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "chaos/base/text/text.h"
+#include "chaos/scenario/request_list.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+static bool takes(const char *header, const char *request)
+{
+    struct request_list list cleanup(request_list_deinit) = {0};
+    struct buf error cleanup(buf_deinit) = {0};
+    bool good = (header == NULL || request_list_add_header(&list, header, &error)) &&
+                request_list_add(&list, request, true, &error);
+    assert_true(good == (error.len == 0));
+    assert_null(strstr(buf_text(&error), "secret"));
+    return good;
+}
+
+static void test_parts(void **state)
+{
+    (void)state;
+    static const char *const rows[][4] = {
+        {"GET /", "GET", "/", ""},
+        {"  DELETE\t/a/{id}?b=c%20d \r\n", "DELETE", "/a/{id}?b=c%20d", ""},
+        {"POST /\xc3\xa9#\"?{x} [1,\n 2]", "POST", "/%C3%A9%23%22?%7Bx%7D", "[1,\n 2]"},
+        {"QUERY /a \"@b\"", "QUERY", "/a", "\"@b\""}};
+    for (size_t i = 0; i < array_len(rows); i++) {
+        struct request_list list cleanup(request_list_deinit) = {0};
+        struct buf error cleanup(buf_deinit) = {0};
+        assert_true(request_list_add(&list, rows[i][0], true, &error));
+        assert_true(bytes_is(list.at->method, rows[i][1]));
+        assert_true(bytes_is(list.at->path, rows[i][2]));
+        assert_true(bytes_is(list.at->body, rows[i][3]));
+    }
+}
+
+static void test_malformed_requests(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {"",
+                                        "GET",
+                                        "/orders",
+                                        "get /",
+                                        "GET orders",
+                                        "GET http://a/b",
+                                        "CONNECT /",
+                                        "GET /a\x01",
+                                        "GET /\xff",
+                                        "GET /a/{name}",
+                                        "GET /a b",
+                                        "GET /a HTTP/1.1\r\nHost: b\r\n\r\nGET /c",
+                                        "POST / {\"id\": {id}}",
+                                        "POST / {'a': 1}",
+                                        "POST / @",
+                                        "POST / @/absent",
+                                        "POST / @/"};
+    for (size_t i = 0; i < array_len(texts); i++)
+        assert_false(takes(NULL, texts[i]));
+}
+
+static void test_headers(void **state)
+{
+    (void)state;
+    static const char *const refused[] = {"secret",
+                                          ": secret",
+                                          "A b: secret",
+                                          "A: secret\r\nB: c",
+                                          "A: secret\rb",
+                                          "A\r\nB: secret",
+                                          "A: secret\xff",
+                                          "content-LENGTH: 0",
+                                          "Transfer-Encoding: chunked",
+                                          "Connection: close",
+                                          "X-Tidemark-User: 1"};
+    for (size_t i = 0; i < array_len(refused); i++)
+        assert_false(takes(refused[i], "GET /"));
+    assert_true(takes("Host: shop.example\r\n", "GET /"));
+    assert_true(takes("Content-Type: text/plain", "POST / a=1"));
+    assert_true(takes("Content-Encoding: gzip", "POST / a=1"));
+    assert_false(takes("Content-Type: application/json; charset=utf-8", "POST / a=1"));
+}
+
+/* The last byte that fits is taken, and an {id} counts as what it becomes. */
+static void test_limits(void **state)
+{
+    (void)state;
+    for (int over = 0; over < 2; over++) {
+        char *path cleanup(text_release) =
+            text_new("GET /{id}%0*d", REQUEST_PATH_BYTES_MAX - 1 - REQUEST_ID_LEN + over, 0);
+        char *header cleanup(text_release) =
+            text_new("a: {id}%0*d", REQUEST_HEADERS_BYTES_MAX - 1 - REQUEST_ID_LEN + over, 0);
+        char *text cleanup(text_release) =
+            text_new("PUT / \"%0*d\"", REQUEST_TEXT_BYTES_MAX - 8 + over, 0);
+        assert_true(takes(NULL, path) == !over);
+        assert_true(takes(header, "GET /") == !over);
+        assert_true(takes(NULL, text) == !over);
+    }
+    struct request_list list cleanup(request_list_deinit) = {0};
+    struct buf error cleanup(buf_deinit) = {0};
+    for (int i = 0; i <= REQUEST_LIST_MAX; i++) {
+        assert_true(request_list_add_header(&list, "a: b", &error) == (i < REQUEST_LIST_MAX));
+        assert_true(request_list_add(&list, "GET /", true, &error) == (i < REQUEST_LIST_MAX));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_parts), cmocka_unit_test(test_malformed_requests),
+        cmocka_unit_test(test_headers), cmocka_unit_test(test_limits)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -35,6 +35,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `narrowing-go` (search.py) does that for one Go package of 100 tests.
 `outages` (outages.py) times a drill of eight outages at once, beside the longest alone.
 `operations` (operations.py) times the judging of a million operations of users, and of ten million.
+`sender` (sender.py) sends 5,000 requests a second through the switch: Tidemark's own, and Vegeta's. It needs Go.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
@@ -91,6 +92,7 @@ import realistic
 import reset
 import retries
 import search
+import sender
 import start
 import store
 import tables
@@ -375,6 +377,9 @@ class Bench:
     def operations(self) -> list[Verdict]:
         return operations.measure()
 
+    def sender(self) -> list[Verdict]:
+        return sender.measure(self.options.runs or RUNS)
+
     def bulk(self) -> list[Verdict]:
         return bulk.bulk()
 
@@ -448,7 +453,7 @@ PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "do
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
          "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
-         "outages", "operations")
+         "outages", "operations", "sender")
 
 
 def read_options() -> argparse.Namespace:

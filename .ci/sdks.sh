@@ -68,6 +68,7 @@ install_sdks() {
     provide boto3 venv tests/live/programs/python/boto3.txt
     provide aioboto3 venv tests/live/programs/python/aioboto3.txt
     provide moto venv tests/live/programs/python/moto.txt
+    provide web venv tests/live/programs/python/web.txt
     if has_micromamba; then
         provide gradle conda_gradle .ci/sdks.sh
         ln -sf "$tools/gradle/bin/gradle" "$tools/bin"

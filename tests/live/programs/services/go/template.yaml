@@ -1,0 +1,10 @@
+Resources:
+  Visits:
+    Type: AWS::DynamoDB::GlobalTable
+    Properties:
+      TableName: visits
+      BillingMode: PAY_PER_REQUEST
+      AttributeDefinitions: [{AttributeName: id, AttributeType: S}]
+      KeySchema: [{AttributeName: id, KeyType: HASH}]
+      StreamSpecification: {StreamViewType: NEW_AND_OLD_IMAGES}
+      Replicas: [{Region: us-east-1}, {Region: eu-west-1}]

@@ -9,6 +9,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
+#include "chaos/workload/workload.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/api/harness/home_json.h"
@@ -100,10 +101,14 @@ static bool may_be_home(const struct config *config, uint16_t region)
     return (homes & home_region_bit(region)) != 0;
 }
 
-/* Refuses a threshold that no chosen outage judges, because it could not fail the drill. */
+/* Refuses a threshold that no chosen outage judges, because it could not fail the drill. The file's
+ * thresholds are for all its outages, so they need not fit those of the command line. */
 static bool check_judged(const struct drill_arguments *arguments, enum scenario_metric metric)
 {
     struct buf names cleanup(buf_deinit) = {0};
+    if (drill_is_given(&arguments->file, "outages") &&
+        !drill_is_given(&arguments->file, scenario_metric_info(metric)->option))
+        return true;
     for (uint32_t i = 0; i < arguments->outage_count; i++)
         if (drill_judges(outage_of(arguments->outages[i]), metric))
             return true;
@@ -159,6 +164,18 @@ static void note_short_after(const struct drill_plan *plan, const struct config 
                 "note: --after %s is shorter than the `settle` of table %s (%g s), so misrouted "
                 "writes after the outage count as settling, and not as strays\n",
                 plan->after, table, (double)home_json_settle_ms(set) / 1e3);
+        return;
+    }
+}
+
+static void note_unfilled_url(const struct drill_plan *plan, const struct config *config)
+{
+    json_each(word, plan->program) {
+        if (config->service.settings.regions != 0 ||
+            workload_find_url(json_string_value(word)) == NULL)
+            continue;
+        fprintf(stderr, "note: {url} is not replaced, because the drill has no service: add "
+                        "--service, or --cluster " DRILL_FILE "\n");
         return;
     }
 }
@@ -299,6 +316,7 @@ static enum outcome_exit drill(struct drill_arguments *arguments, struct buf *er
     }
     if (!arguments->print) {
         note_short_after(plan, &config, lost);
+        note_unfilled_url(plan, &config);
         drill_note_short_outage(plan, &config.service.settings);
         arguments->warning = drill_routing_warning_new(plan, &config.service);
         return play(arguments, &scenario, buf_view(&written), error);

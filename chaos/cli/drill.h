@@ -63,7 +63,8 @@ struct drill_file {
     const char *path; /* NULL: there is none */
     struct buf text;
     struct arena arena;
-    const struct node *section; /* `drill`; may be NULL */
+    const struct node *section;  /* `drill`; may be NULL */
+    bool given[OPTION_ROWS_MAX]; /* the rows of drill_options that the command line has */
 };
 
 struct drill_arguments {
@@ -88,11 +89,13 @@ bool drill_read_arguments(int argc, char **argv, struct drill_arguments *argumen
                           struct buf *error);
 void drill_arguments_deinit(struct drill_arguments *arguments);
 
-/* drill_file.c. `given` says which rows of drill_options the command line has. */
-/* Reads plan.file, and the other options from its section. False: it has printed a refusal. */
-bool drill_file_read(struct drill_arguments *arguments, const bool *given);
+/* drill_file.c reads plan.file, and from its section the options that are not in file.given. False:
+ * it has printed a refusal. */
+bool drill_file_read(struct drill_arguments *arguments);
+/* Whether the command line has the option of this name. */
+bool drill_is_given(const struct drill_file *file, const char *option);
 /* If the error begins with "--OPTION: " and the file gave that value, names its line instead. */
-void drill_file_locate(struct drill_file *file, const bool *given, struct buf *error);
+void drill_file_locate(struct drill_file *file, struct buf *error);
 
 /* drill_cluster.c. False: `error` says why. */
 bool drill_copy_cluster(const struct command_request *cluster, struct config *config,

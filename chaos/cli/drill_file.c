@@ -17,7 +17,6 @@
 struct section_reader {
     struct reader reader;
     struct drill_arguments *arguments;
-    const bool *given;              /* by the index of the option's row */
     bool has_program, has_requests; /* the command line has */
 };
 
@@ -50,17 +49,25 @@ static const struct node *find_value(struct drill_file *file, const struct optio
     return node == NULL && row->alias != NULL ? node_find(file->section, row->alias) : node;
 }
 
-/* Returns the row of a key, or refuses the key and returns NULL. */
-static const struct option_row *find_row(struct reader *reader, const struct node *node)
+/* NULL: the section has no such key. */
+static const struct option_row *find_row(const char *key, struct arena *arena)
+{
+    for (const struct option_row *row = drill_options; row->help != NULL; row++) {
+        const char *own = key_of(row, arena);
+        if (own != NULL &&
+            (strcmp(own, key) == 0 || (row->alias != NULL && strcmp(row->alias, key) == 0)))
+            return row;
+    }
+    return NULL;
+}
+
+static void refuse_key(struct reader *reader, const struct node *node)
 {
     const char *keys[OPTION_ROWS_MAX] = {PROGRAM_KEY};
     uint32_t count = 1;
     for (const struct option_row *row = drill_options; row->help != NULL; row++) {
-        if ((keys[count] = key_of(row, reader->arena)) == NULL)
-            continue;
-        if (strcmp(keys[count++], node->key) == 0 ||
-            (row->alias != NULL && strcmp(row->alias, node->key) == 0))
-            return row;
+        keys[count] = key_of(row, reader->arena);
+        count += keys[count] != NULL;
     }
     struct node key = *node; /* its value may begin in a later line */
     key.line = node->key_line;
@@ -68,7 +75,6 @@ static const struct option_row *find_row(struct reader *reader, const struct nod
         reader_fail(reader, &key, "move this key out of `drill`, to the top level of the file");
     else
         field_unknown(reader, node, keys, count);
-    return NULL;
 }
 
 /* Returns the reason in "--OPTION: REASON". */
@@ -130,8 +136,10 @@ static void read_headers(struct section_reader *section, const struct node *node
 
 static void read_option(struct section_reader *section, const struct node *node)
 {
-    const struct option_row *row = find_row(&section->reader, node);
-    if (row == NULL || section->given[row - drill_options] ||
+    const struct option_row *row = find_row(node->key, section->reader.arena);
+    if (row == NULL)
+        refuse_key(&section->reader, node);
+    if (row == NULL || section->arguments->file.given[row - drill_options] ||
         (section->has_program && option_is_among(row->name, bytes_literal("request|header|rate"))))
         return;
     bool repeats = row->optional || row->kind == OPTION_LIST || row->kind == OPTION_ARRAY ||
@@ -162,14 +170,13 @@ static void read_program(struct section_reader *section, const struct node *node
 
 /* ---- The section ---- */
 
-static bool read_section(struct drill_arguments *arguments, const bool *given, struct buf *error)
+static bool read_section(struct drill_arguments *arguments, struct buf *error)
 {
     struct drill_file *file = &arguments->file;
     struct scenario no_cluster = {0};
     struct section_reader section = {
         {file->path, &file->arena, error, .scenario = &no_cluster, .reads_files = true},
         arguments,
-        given,
         json_array_size(arguments->plan.program) > 0,
         arguments->plan.requests != NULL};
     if (node_is_null(file->section))
@@ -181,7 +188,29 @@ static bool read_section(struct drill_arguments *arguments, const bool *given, s
     return section.reader.errors == 0;
 }
 
-bool drill_file_read(struct drill_arguments *arguments, const bool *given)
+/* Refuses a key of the section at the top level. If the drill has no users, it refuses any unknown
+ * key, because that may be the section's name with a typo. */
+static bool check_top_level(struct drill_arguments *arguments, const struct node *root,
+                            struct buf *error)
+{
+    struct drill_file *file = &arguments->file;
+    struct reader reader = {file->path, &file->arena, error, .errors = 0};
+    const bool lacks_users = file->section == NULL && arguments->plan.requests == NULL &&
+                             json_array_size(arguments->plan.program) == 0;
+    for (const struct node *at = root->first; at != NULL && root->kind == NODE_MAP; at = at->next) {
+        struct node key = *at; /* its value may begin in a later line */
+        key.line = at->key_line;
+        if (is_top_level(at->key))
+            continue;
+        if (find_row(at->key, &file->arena) != NULL)
+            reader_fail(&reader, &key, "move this key into the section `drill`");
+        else if (lacks_users && field_nearest(at->key, (const char *[]){"drill"}, 1) != NULL)
+            reader_fail(&reader, &key, "there is no such key: did you mean 'drill'?");
+    }
+    return reader.errors == 0;
+}
+
+bool drill_file_read(struct drill_arguments *arguments)
 {
     struct drill_file *file = &arguments->file;
     struct buf error cleanup(buf_deinit) = {0};
@@ -193,16 +222,29 @@ bool drill_file_read(struct drill_arguments *arguments, const bool *given)
                  document_parse(&file->arena, file->path, buf_view(&file->text),
                                 DOCUMENT_FULL | DOCUMENT_MAY_BE_EMPTY, documents, &count, &error));
     file->section = good && count > 0 ? node_find(documents[0], "drill") : NULL;
-    if (good && (file->section == NULL || read_section(arguments, given, &error)))
+    if (!good && file->text.len > 0 && strstr(buf_text(&file->text), "requests:") != NULL)
+        buf_append_text(&error, "If a request has a JSON body, put it all in single quotes.\n");
+    if (good &&
+        (count == 0 || arguments->cluster_file == NULL ||
+         check_top_level(arguments, documents[0], &error)) &&
+        (file->section == NULL || read_section(arguments, &error)))
         return true;
     return drill_refuse(REFUSAL_BAD_SETTING, "%.*s", (int)error.len - 1, buf_text(&error));
 }
 
-void drill_file_locate(struct drill_file *file, const bool *given, struct buf *error)
+bool drill_is_given(const struct drill_file *file, const char *option)
+{
+    for (const struct option_row *row = drill_options; row->help != NULL; row++)
+        if (row->name != NULL && strcmp(row->name, option) == 0)
+            return file->given[row - drill_options];
+    return false;
+}
+
+void drill_file_locate(struct drill_file *file, struct buf *error)
 {
     char *mistake cleanup(text_release) = xstrdup(buf_text(error));
     for (const struct option_row *row = drill_options; row->help != NULL; row++) {
-        const struct node *node = given[row - drill_options] ? NULL : find_value(file, row);
+        const struct node *node = file->given[row - drill_options] ? NULL : find_value(file, row);
         struct bytes rest = bytes_text(mistake);
         if (node == NULL || !text_take_prefix(&rest, "--") || !text_take_prefix(&rest, row->name) ||
             !text_take_prefix(&rest, ": "))

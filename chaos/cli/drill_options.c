@@ -279,6 +279,9 @@ static bool refuse_usage(const struct drill_plan *plan)
                             "%s names no users: add a line such as `drill: {requests: [GET /]}`, "
                             "or give --request or -- PROGRAM...",
                             plan->file);
+    if (plan->file == NULL && access("tidemark.yml", F_OK) == 0)
+        return drill_refuse(REFUSAL_BAD_USAGE,
+                            "rename tidemark.yml to " DRILL_FILE ", or name it with --cluster");
     return drill_refuse(REFUSAL_BAD_USAGE,
                         "expected tidemark drill " USAGE_OF_SERVICE
                         "\nor tidemark drill " USAGE_OF_ALL "\nor tidemark drill " USAGE_OF_ONE
@@ -335,7 +338,8 @@ bool drill_read_arguments(int argc, char **argv, struct drill_arguments *argumen
         if (json_array_append_new(plan->program, json_string(argv[i])) != 0)
             return text_fail(error, "word %d of the program is not UTF-8", i - ours);
     }
-    if (!choose_file(arguments) || (plan->file != NULL && !drill_file_read(arguments, words.given)))
+    memcpy(arguments->file.given, words.given, sizeof(words.given));
+    if (!choose_file(arguments) || (plan->file != NULL && !drill_file_read(arguments)))
         return false;
     bool is_single = plan->region != NULL && plan->down != NULL;
     if (plan->outages == NULL &&
@@ -345,7 +349,7 @@ bool drill_read_arguments(int argc, char **argv, struct drill_arguments *argumen
         return false;
     if (check_values(arguments, error))
         return read_outages(arguments);
-    drill_file_locate(&arguments->file, words.given, error);
+    drill_file_locate(&arguments->file, error);
     return false;
 }
 

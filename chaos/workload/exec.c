@@ -262,15 +262,20 @@ static void on_child(uv_signal_t *handle, int number)
         ended(workload, code);
 }
 
-/* Puts the switch's address in place of {url}, where that begins a word or follows --option=.
- * Elsewhere it may be a part of a script, such as a format of Python's. */
-static void add_word(const char *word, const char *url, struct text_list *to)
+static const char url_mark[] = "{url}";
+
+const char *workload_find_url(const char *word)
 {
-    static const char mark[] = "{url}";
     const char *equals = word + strcspn(word, "= ");
     const char *at = strncmp(word, "--", 2) == 0 && *equals == '=' ? equals + 1 : word;
-    if (url != NULL && strncmp(at, mark, strlen(mark)) == 0)
-        text_list_add(to, "%.*s%s%s", (int)(at - word), word, url, at + strlen(mark));
+    return strncmp(at, url_mark, strlen(url_mark)) == 0 ? at : NULL;
+}
+
+static void add_word(const char *word, const char *url, struct text_list *to)
+{
+    const char *at = workload_find_url(word);
+    if (url != NULL && at != NULL)
+        text_list_add(to, "%.*s%s%s", (int)(at - word), word, url, at + strlen(url_mark));
     else
         text_list_add(to, "%s", word);
 }

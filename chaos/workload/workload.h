@@ -116,4 +116,8 @@ bool workload_exited(const struct workload *workload, int *ret_code);
  * a shell has said so of it by its exit code. */
 bool workload_never_began(const struct workload *workload);
 
+/* Finds the {url} that stands for the switch's address: it begins the word, or follows --option=.
+ * Elsewhere it may be a part of a script, such as a format of Python's. NULL: there is none. */
+const char *workload_find_url(const char *word);
+
 #endif

@@ -35,4 +35,5 @@ void sources_advise_project(struct table_plans *plans, const char *folder, struc
             return;
         }
     }
+    buf_printf(error, "%s: subfolders are not searched, so name the file or its folder\n", folder);
 }

@@ -412,7 +412,8 @@ bool table_file_read(struct table_plans *plans, const char *file, struct bytes t
         return false;
     const char *slash = strrchr(file, '/');
     error->len = told_before;
-    plans_note_at(plans, file, 1, slash != NULL ? slash + 1 : file,
-                  "skipped: this is no file of tables");
+    const char *name = slash != NULL ? slash + 1 : file;
+    if (strcmp(name, "tidemark.yaml") != 0)
+        plans_note_at(plans, file, 1, name, "skipped: this is no file of tables");
     return true;
 }

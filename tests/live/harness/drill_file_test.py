@@ -91,6 +91,13 @@ drill:
         self.assertEqual(self.printed("--cluster", "tidemark.yaml", "--", "users")[0]["workload"],
                          {"exec": ["users"], "must_recover": True, "no_failover": ["carts"]})
 
+    def test_its_thresholds_need_not_fit_the_outages_of_the_command_line(self):
+        self.save(self.FILE)
+        self.assertEqual(self.printed("--outages", "hang")[0]["expect"]["failover"], "<=60s")
+        self.refused("threshold_not_judged", "--rpo", "--outages", "hang", "--rpo", "1s")
+        self.save(self.FILE + "  outages: hang")
+        self.refused("threshold_not_judged", "--rpo")
+
     def test_a_whole_command_line_does_not_read_it(self):
         self.save("drill: {mistake: 1}")
         self.printed("--tables", TABLES, "--outages", "crash", "--", "true")
@@ -134,8 +141,15 @@ drill:
 
     def test_other_refusals(self):
         self.refused("bad_usage", "tidemark.yaml")
+        self.save(TOP, "tidemark.yml")
+        self.refused("bad_usage", "tidemark.yml")
+        for subject, text in (("`drill`", "rto: 1s\ndrill: {requests: GET /}"), ("'drill'", "drills: {requests: GET /}"),
+                              ("single quotes", 'drill:\n  requests:\n    - POST / {"a": "b"}')):
+            self.save(TOP + text)
+            self.refused("bad_setting", subject)
         self.save(TOP)
         self.refused("bad_usage", "requests")
+        self.assertIn("{url}", self.drill(HARNESS, "--outages", "crash", "--out", "out", "--", "false", "{url}").stderr)
         self.save('"' + "a" * (10 * 2**20 - 1) + '"', "large.json")
         for code, subject, *words in (
                 ("bad_value", "GET orders", "--request", "GET orders"),
@@ -245,7 +259,7 @@ class Folders(Project):
                   "event.json": '{"Item": {}}', "api.yaml": "openapi: 3.0.1\nx: !Sub ${AWS::Region}"}
         for name, text in others.items():
             self.save(text, f"app/{name}")
-        self.refused("bad_file", "app", *self.WORDS)
+        self.refused("bad_file", "subfolders", *self.WORDS)
         self.save(Path(TABLES).read_text(), "app/template.yaml")
         notes_of_load = self.drill(0, *self.WORDS).stderr
         self.assertTrue(all(name in notes_of_load for name in others), notes_of_load)

@@ -70,6 +70,7 @@ uint16_t naming_add_request(struct operation_texts *names, struct bytes head, st
 
 struct candidate {
     uint64_t calm, rejected; /* the second is a part of the first */
+    const char *text; /* decides a tie, because a saved run numbers its texts in another order */
     uint16_t number;
     bool occurs;
 };
@@ -77,7 +78,7 @@ struct candidate {
 static int most_frequent_first(const void *a, const void *b)
 {
     const struct candidate *x = a, *y = b;
-    return x->calm != y->calm ? numbers_order(y->calm, x->calm) : x->number - y->number;
+    return x->calm != y->calm ? numbers_order(y->calm, x->calm) : strcmp(x->text, y->text);
 }
 
 /* Finds or adds a shared name. The last place is kept for the one that all may share. */
@@ -118,7 +119,8 @@ void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, stru
     struct candidate *candidates cleanup(array_free) = xcalloc(count, sizeof(*candidates));
     memset(ret, 0, sizeof(*ret));
     for (uint32_t i = 0; i < count; i++)
-        candidates[i].number = (uint16_t)i;
+        candidates[i] = (struct candidate){.text = i > 0 ? log->names.at[i - 1].text : "",
+                                           .number = (uint16_t)i};
     operations_each(row, log) {
         struct candidate *candidate = &candidates[row->name];
         uint32_t calm = !of_switch || row->end_ns <= calm_until_ns ? row->count : 0;

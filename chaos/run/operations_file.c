@@ -12,7 +12,8 @@
 #include "chaos/run/run_internal.h"
 #include "conflict/base/array.h"
 
-enum { CHUNK_BYTES = 1 << 18 };
+enum { CHUNK_BYTES = 1 << 18, PEEK_BYTES = 4096 };
+#define CLOCK_SLACK_NS UINT64_C(5000000) /* between a program's times and the run's */
 
 bool operations_file_create(struct run *run, struct buf *error)
 {
@@ -58,6 +59,28 @@ void operations_file_follow(struct run *run)
     file->reader.clock = clock_of(run, UINT64_MAX);
     (void)feed(file->path, &file->offset, 8 * CHUNK_BYTES, &file->reader);
     file->log.count = 0;
+}
+
+void run_search_for_ids(struct run *run, uint64_t slack_ns)
+{
+    door_search_for_ids(run->door);
+    if (run->evidence.ids_since_ns == 0)
+        run->evidence.ids_since_ns = run->loop.mono_ns + slack_ns;
+}
+
+void operations_file_look_for_ids(struct run *run)
+{
+    if (run->operations.path == NULL || run->evidence.ids_since_ns != 0)
+        return;
+    const int fd cleanup(file_close) = file_open_regular(run->operations.path, O_RDONLY);
+    const off_t size = fd < 0 ? 0 : lseek(fd, 0, SEEK_END);
+    uint8_t last[PEEK_BYTES];
+    struct operation_id id;
+    ssize_t len = pread(fd, last, sizeof(last), size > PEEK_BYTES ? size - PEEK_BYTES : 0);
+    if (len <= 0 || operation_id_find(bytes_make(last, (size_t)len), &id) == NULL)
+        return;
+    loop_update_time(&run->loop);
+    run_search_for_ids(run, CLOCK_SLACK_NS);
 }
 
 /* A line that cannot be read ends the wait too, so that the report soon names it. */

@@ -20,6 +20,9 @@ static void on_turned_away(void *stacks, uint64_t user, struct bytes line)
 void requests_set_running(struct run *run, bool running)
 {
     const struct scenario_workload *workload = &run->scenario->workload;
+    for (uint32_t i = 0; i < run->requests.count && running; i++)
+        if (run->requests.at[i].has_id)
+            run_search_for_ids(run, 0);
     if (run->sender == NULL && running && run->requests.count > 0)
         run->sender = sender_new(
             &(struct sender_config){&run->loop, stacks_url(run->cluster.stacks) + strlen("http://"),

@@ -310,6 +310,7 @@ static void on_tick(uv_timer_t *timer)
     commands_look_at_keys(run->inject, run->ticked_ns);
     incident_log_check_timer(&run->cluster, run->ticked_ns);
     run->ticked_ns = run->loop.mono_ns;
+    operations_file_look_for_ids(run);
     step_tick(run);
     stage_tick(run);
     console_feed_tick(run);

@@ -275,6 +275,12 @@ bool operations_file_create(struct run *run, struct buf *error);
 void operations_file_follow(struct run *run);
 /* Whether the program has reported a success that ended after this time. */
 bool operations_file_has_success(struct run *run, uint64_t since_ns);
+/* Lets the front door search writes for ids. Operations that start from `slack_ns` after now on are
+ * judged by their writes. */
+void run_search_for_ids(struct run *run, uint64_t slack_ns);
+/* Calls that once the file's last lines have an id, so that other runs do not pay for the search.
+ */
+void operations_file_look_for_ids(struct run *run);
 /* Reads the whole file into the evidence. Its operations replace those of the switch. */
 void operations_file_conclude(struct run *run);
 void operations_file_deinit(struct operations_file *file);

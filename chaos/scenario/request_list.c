@@ -71,9 +71,14 @@ const struct listed_header *request_list_find_header(const struct request_list *
 /* Whether the header decides where a request ends, or who has sent it. */
 static bool is_reserved(const char *name)
 {
-    static const char *const names[] = {"connection",       "content-length", "expect",
-                                        "keep-alive",       "upgrade",        "transfer-encoding",
-                                        REQUEST_USER_HEADER};
+    static const char *const names[] = {"connection",
+                                        "content-length",
+                                        "expect",
+                                        "keep-alive",
+                                        "upgrade",
+                                        "transfer-encoding",
+                                        REQUEST_USER_HEADER,
+                                        REQUEST_OPERATION_HEADER};
     for (size_t i = 0; i < array_len(names); i++)
         if (strcmp(name, names[i]) == 0)
             return true;
@@ -207,6 +212,12 @@ static bool read_body(struct request_list *list, const char *text, bool reads_fi
 
 /* ---- Requests ---- */
 
+static bool has_mark(struct bytes text)
+{
+    return text.len > 0 &&
+           memmem(text.at, text.len, REQUEST_ID_MARK, strlen(REQUEST_ID_MARK)) != NULL;
+}
+
 static bool read_request(struct request_list *list, const char *text, bool reads_files,
                          struct buf *error)
 {
@@ -221,8 +232,11 @@ static bool read_request(struct request_list *list, const char *text, bool reads
         !encode_path(bytes_make(second, strcspn(second, SPACES)), &path, error) ||
         !read_body(list, request_find_body(text), reads_files, &body, error))
         return false;
+    bool has_id = has_mark(buf_view(&path)) || has_mark(body);
+    for (uint32_t i = 0; i < list->header_count; i++)
+        has_id |= has_mark(list->headers[i].value);
     list->at[list->count++] = (struct listed_request){
-        bytes_copy(&list->arena, method), bytes_copy(&list->arena, buf_view(&path)), body};
+        bytes_copy(&list->arena, method), bytes_copy(&list->arena, buf_view(&path)), body, has_id};
     return true;
 }
 

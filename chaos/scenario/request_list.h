@@ -11,6 +11,8 @@
 #define REQUEST_ID_MARK "{id}"
 /* Names the user of each of these requests to the switch, by a number. */
 #define REQUEST_USER_HEADER "x-tidemark-user"
+/* Tells the switch the id of each request that has an {id}. */
+#define REQUEST_OPERATION_HEADER "x-tidemark-operation"
 
 enum {
     REQUEST_LIST_MAX = 64, /* requests, and also headers */
@@ -30,6 +32,7 @@ struct request_list {
     struct arena arena;
     struct listed_request {
         struct bytes method, path, body; /* the path is percent-encoded */
+        bool has_id;                     /* in one of these, or in a header */
     } at[REQUEST_LIST_MAX];
     struct listed_header {
         struct bytes name, value; /* the name is in lower case */

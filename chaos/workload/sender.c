@@ -6,6 +6,7 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
+#include "chaos/verdict/history/operation_id.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
@@ -13,7 +14,6 @@
 
 #define MS_NS UINT64_C(1000000)
 #define SECOND_NS (1000 * MS_NS)
-#define ID_PREFIX "71de0a2c" /* as in the ids of the helpers' `load` */
 
 enum {
     /* One more than the resolvers of routing.h. It is a prime, so each user sends each request. */
@@ -23,7 +23,7 @@ enum {
     FIRST_USER = 608,
     ROUND_REQUESTS_MAX = 32,
     IDLE_MS_MAX = 1000, /* less than any common server keeps an idle connection */
-    OWN_HEADERS_MAX = 4
+    OWN_HEADERS_MAX = 5
 };
 
 struct sender {
@@ -54,7 +54,7 @@ static void on_done(void *context, const struct http_answer *answer)
 static void make_id(struct sender *sender, uint64_t number, char ret[REQUEST_ID_LEN + 1])
 {
     const uint64_t luck = rng_next(&sender->rng);
-    snprintf(ret, REQUEST_ID_LEN + 1, ID_PREFIX "-%04x-4%03x-%04x-%012" PRIx64,
+    snprintf(ret, REQUEST_ID_LEN + 1, OPERATION_ID_PREFIX "%04x-4%03x-%04x-%012" PRIx64,
              (unsigned)(luck & 0xffff), (unsigned)(luck >> 16 & 0xfff),
              (unsigned)(0x8000 | (luck >> 28 & 0x3fff)), number & UINT64_C(0xffffffffffff));
 }
@@ -90,13 +90,16 @@ static void send_request(struct sender *sender, uint64_t number)
                                headers,         list->header_count,
                                request->body,   .timeout_ms = sender->config.timeout_ns / MS_NS,
                                .once = true,    .drops_body = true};
-    struct bytes *parts[REQUEST_LIST_MAX + 2] = {&call.path, &call.body};
+    struct bytes *parts[REQUEST_LIST_MAX + 3] = {&call.path, &call.body};
     char user[DECIMAL_LEN_MAX];
-    for (uint32_t i = 0; i < list->header_count; i++) {
+    for (uint32_t i = 0; i < list->header_count; i++)
         headers[i] = (struct http_header){list->headers[i].name, list->headers[i].value};
+    if (request->has_id)
+        headers[call.header_count++] = (struct http_header){bytes_literal(REQUEST_OPERATION_HEADER),
+                                                            bytes_literal(REQUEST_ID_MARK)};
+    for (uint32_t i = 0; i < call.header_count; i++)
         parts[i + 2] = &headers[i].value;
-    }
-    fill_parts(sender, number, parts, list->header_count + 2);
+    fill_parts(sender, number, parts, call.header_count + 2);
     headers[call.header_count++] =
         (struct http_header){bytes_literal(REQUEST_USER_HEADER),
                              bytes_make(user, decimal_encode(user, FIRST_USER + number % USERS))};

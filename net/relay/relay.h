@@ -32,6 +32,7 @@ struct relay_request {
     struct relay_target *target;
     uint32_t note;       /* the owner's; it lasts as long as the connection */
     uint16_t tag;        /* the owner's */
+    uint8_t label[12];   /* likewise */
     bool last;           /* the owner wants the connection closed after the answer */
     const char *refusal; /* the owner's, in place of a target: the text of a 400 */
 };

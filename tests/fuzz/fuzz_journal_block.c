@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as a block, and as the entries of one. Each row that is accepted is stored again as the
  * same bytes, and can be tallied and written as JSON. The bytes are also the value of each header
- * of work.h, and that row must be accepted. */
+ * of work.h, and that row must be accepted. As a body, they hold the ids that a plain search finds.
+ */
 
 #include "chaos/verdict/journal/block.h"
 #include "chaos/verdict/journal/line.h"
@@ -39,12 +40,30 @@ static void use_as_headers(struct bytes value)
     use_row(&entry, buf_view(&stored));
 }
 
+static void use_as_body(struct bytes body)
+{
+    static struct journal_id room[JOURNAL_IDS_MAX];
+    const struct journal_ids ids = journal_ids_find(body, true, room);
+    uint32_t count = 0;
+    for (size_t at = 0; at + OPERATION_ID_TEXT_LEN <= body.len && !ids.cut; at++) {
+        const struct operation_id id =
+            operation_id_parse(bytes_make(body.at + at, OPERATION_ID_TEXT_LEN));
+        if (operation_id_is_none(&id))
+            continue;
+        count += count < ids.count && operation_id_compare(&id, &ids.at[count].id) == 0;
+        check(count > 0 && operation_id_compare(&id, &ids.at[count - 1].id) == 0);
+        at += OPERATION_ID_TEXT_LEN - 1;
+    }
+    check(ids.cut || count == ids.count);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct bytes rest = bytes_make(data, size);
     struct block_entry entry;
     (void)block_check(rest);
     use_as_headers(rest);
+    use_as_body(rest);
     for (const uint8_t *at = data; block_take_entry(&rest, &entry); at = rest.at) {
         if (!entry.reset)
             use_row(&entry, bytes_make(at, (size_t)(rest.at - at)));

@@ -385,6 +385,12 @@ const char *door_handshake_failure(const struct door *door)
     return *door->handshake_failure != 0 ? door->handshake_failure : NULL;
 }
 
+void door_search_for_ids(struct door *door)
+{
+    if (door->recorder.ids == NULL)
+        door->recorder.ids = xcalloc(JOURNAL_IDS_MAX, sizeof(*door->recorder.ids));
+}
+
 void door_set_loading(struct door *door, bool loading)
 {
     door->recorder.loading = loading;
@@ -494,6 +500,7 @@ void door_close(struct door *door)
     if (door->recorder.writer != NULL)
         journal_writer_close(door->recorder.writer);
     meanings_deinit(&door->recorder.meanings);
+    free(door->recorder.ids);
     free(door->blocks);
     free(door->headers);
     free(door);

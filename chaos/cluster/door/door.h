@@ -35,6 +35,8 @@ void door_count_in_detail(struct door *door, const char *const *tables, uint32_t
 uint64_t door_recorded(const struct door *door);
 /* While this is on, each request counts as the table loader's, which reports do not judge. */
 void door_set_loading(struct door *door, bool loading);
+/* From now on, the journal keeps the ids of users' operations that each write holds. */
+void door_search_for_ids(struct door *door);
 /* Whether any of the recorded requests has worked, and when the first and the last were refused. */
 const struct attempts *door_attempts(const struct door *door);
 /* The reason of the first TLS handshake that failed. NULL: none has. */

@@ -217,8 +217,9 @@ static void keep_body(struct journal_row *row, const struct http_request *reques
                                      : outline_make(journal_row_called(row), request->body, room);
 }
 
-static void note_digest(const struct door_recorder *recorder, struct journal_row *row,
-                        const struct http_request *request)
+/* Notes the body's digest, and the ids that a write holds. */
+static void note_body(const struct door_recorder *recorder, struct journal_row *row,
+                      const struct http_request *request)
 {
     bool writes = writes_items(row);
     bool reads_many = quality_is_page(row->kind) || row->kind == OP_BATCH_GET_ITEM;
@@ -227,6 +228,9 @@ static void note_digest(const struct door_recorder *recorder, struct journal_row
     body_note_digest(row, request->body);
     if (writes)
         row->digest = meanings_choose_digest(&recorder->meanings, request->body, row->digest);
+    if (recorder->ids != NULL && writes && !row->loader)
+        row->ids = journal_ids_find(request->body, journal_row_called(row) == OP_BATCH_WRITE_ITEM,
+                                    recorder->ids);
 }
 
 struct journal_row door_record_so_far(const struct door_recorder *recorder,
@@ -239,7 +243,7 @@ struct journal_row door_record_so_far(const struct door_recorder *recorder,
     end_row(&row, exchange_request(exchange), &head);
     row.end_ns = now_ns;
     row.waiting = row.left_ns == 0;
-    note_digest(recorder, &row, exchange_request(exchange));
+    note_body(recorder, &row, exchange_request(exchange));
     keep_body(&row, exchange_request(exchange), room);
     return row;
 }
@@ -256,7 +260,7 @@ static void write_row(struct door_recorder *recorder, struct journal_row *row,
     if (keeps_body)
         keep_body(row, request, outlines ? outline : NULL);
     note_failure(recorder, row, request->body);
-    note_digest(recorder, row, request);
+    note_body(recorder, row, request);
     if (planted(PLANT_ROW_DROPPED) && recorder->requests % 32 == 0)
         return;
     journal_write_row(recorder->writer, row, tail);

@@ -43,6 +43,7 @@ struct door_recorder {
     bool loading;            /* each request counts as the table loader's */
     bool expects_guests;     /* see door_guest.h */
     struct meanings meanings;
+    struct journal_id *ids; /* room for those of one row; NULL: bodies are not searched */
 };
 
 struct door_record {
@@ -74,7 +75,7 @@ struct bytes door_record_tail(const struct http_answer *answer);
 struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
                              const struct exchange *exchange, const struct http_answer *answer);
 /* The row of a request that is under way, as if it ended now without an answer. It borrows from
- * the request, and `room`. */
+ * the request, the recorder and `room`. */
 struct journal_row door_record_so_far(const struct door_recorder *recorder,
                                       const struct door_record *record,
                                       const struct exchange *exchange, uint64_t now_ns,

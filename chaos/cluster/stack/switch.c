@@ -227,6 +227,10 @@ static void on_request(void *context, struct relay_request *request)
     request->last = request->target != &stack->target;
     request->note = of_sender ? SENDER_USER : is_named ? NAMED_USER : home;
     request->tag = naming_add_request(&stacks->operations.names, request->head, &stacks->name);
+    const struct operation_id id = operation_id_parse(
+        of_sender ? raw_head_find(request->head, REQUEST_OPERATION_HEADER) : BYTES_NONE);
+    _Static_assert(sizeof(id) == sizeof(request->label), "the label holds an id");
+    memcpy(request->label, &id, sizeof(id));
 }
 
 /* Whether a user who leaves was waiting for the rest of the answer. Others want only its head, or
@@ -315,7 +319,10 @@ static void log_operation(const struct stack *stack, const struct relay_result *
             operation_texts_add(&log->errors, bytes_literal("too many open requests"));
     else if (!user_is_good(kind))
         operation.error = operation_texts_add(&log->errors, bytes_literal("no whole response"));
+    struct operation_id id;
+    memcpy(&id, result->request->label, sizeof(id));
     operation_log_roll(log, operation);
+    operation_log_set_id(log, id);
 }
 
 static bool has_failed(const struct relay_result *result)

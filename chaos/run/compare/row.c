@@ -240,8 +240,10 @@ static void find_reason(const struct outcome *outcome, const struct row_outage *
                       : find_note(outcome, "phase_timed_out"));
     if (ret->text.len > 0)
         return;
-    add_part(ret, json_get_text(find_note(outcome, "check_failed"), "finding"),
-             data_advice(outcome));
+    const json_t *failed = find_note(outcome, "check_failed");
+    if (!note_has(failed, "check", "operations"))
+        add_part(ret, json_get_text(failed, "finding"), data_advice(outcome));
+    add_note(ret, find_note(outcome, "operations_dropped"));
     for (uint32_t i = 0; i < outcome->expect_count; i++)
         if (outcome->expects[i].result == THRESHOLD_BROKEN)
             add_broken(ret, outcome, &outcome->expects[i], outage);
@@ -319,6 +321,17 @@ static json_t *warnings_of(const struct outcome *outcome, const struct row_outag
     return warnings;
 }
 
+/* Counts the operations of each harm that is certain. NULL: no operation was affected. */
+static json_t *affected_of(const struct outcome *outcome)
+{
+    json_t *counts = outcome->affected.count > 0 ? json_object() : NULL;
+    for (size_t harm = 0; harm < HARM_COUNT; harm++)
+        if (outcome->affected.counts[harm][false] > 0)
+            json_object_set_new(counts, affected_harms[harm],
+                                json_integer(outcome->affected.counts[harm][false]));
+    return counts;
+}
+
 static void set_result(json_t *row, enum outcome_exit exit)
 {
     static const char *const words[] = {[OUTCOME_PASS] = "passed",
@@ -345,6 +358,7 @@ static void add_verdict(const struct outcome *outcome, const struct row_outage *
     json_object_set_new(row, "began", json_boolean(evidence->fault_count > 0));
     json_object_set_new(row, "warnings", warnings_of(outcome, outage));
     json_object_set_new(row, "setup", row_setup(outcome, folder));
+    json_object_set_new(row, "affected", affected_of(outcome));
     set_result(row, outcome->exit);
     if (outcome->exit == OUTCOME_PASS)
         return;

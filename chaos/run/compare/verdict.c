@@ -7,6 +7,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/run/campaign/campaign.h"
+#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
 /* Appends the row's name to the list of names in a member, which may be absent. */
@@ -82,6 +83,22 @@ static void add_setup(json_t *comparison)
     }
 }
 
+static void add_affected(const json_t *rows, json_t **remarks)
+{
+    json_each(row, rows) {
+        struct buf text cleanup(buf_deinit) = {0};
+        json_each_member(harm, count, json_object_get(row, "affected"))
+            buf_printf(&text, "%s%s %s", text.len > 0 ? ", " : "",
+                       text_count((uint64_t)json_integer_value(count)).text, harm);
+        if (text.len == 0)
+            continue;
+        char *line cleanup(text_release) =
+            text_new("%s: of the operations that succeeded, %s. See %s/" REPORT_AFFECTED_NAME ".",
+                     json_get_text(row, "name"), buf_text(&text), json_get_text(row, "folder"));
+        overview_add(remarks, "plain", "Affected", line);
+    }
+}
+
 static void add_remarks(json_t *comparison, const char *own_warning)
 {
     json_t *remarks = NULL, *warned cleanup(json_decrefp) = json_object();
@@ -98,6 +115,7 @@ static void add_remarks(json_t *comparison, const char *own_warning)
     char *setup cleanup(text_release) =
         text_new("Each outage lasts %s.%s%s", json_get_text(settings, "for"),
                  assumed != NULL ? " " : "", assumed != NULL ? assumed : "");
+    add_affected(json_object_get(comparison, "rows"), &remarks);
     overview_add(&remarks, "plain", "Thresholds",
                  *thresholds != 0 ? thresholds
                                   : "None. Add your objectives, such as --rto 60s --rpo 2s.");

@@ -226,12 +226,12 @@ static void note_fate(const struct tracing *tracing, const struct tracing_fate *
 }
 
 static struct missing_write explain(const struct tracing *tracing,
-                                    const struct versions_entry *entry)
+                                    const struct versions_entry *entry, uint32_t op)
 {
     const struct versions *versions = tracing->versions;
     const struct versions_item *item = &versions->items[entry->item];
     const struct tracing_mark *mark = tracing_mark_of(tracing, entry);
-    struct missing_write loss = describe(tracing, entry->acked, entry->version);
+    struct missing_write loss = describe(tracing, op, entry->version);
     bool replicated = versions->tables[item->table].modes & VERSIONS_EVENTUAL;
     bool beaten = versions_order(entry, &versions->at[item->last]) < 0;
     struct tracing_fate fate;
@@ -259,7 +259,7 @@ static struct missing_write explain(const struct tracing *tracing,
         note_fate(tracing, &fate, &loss);
     } else {
         loss.reason = MISSING_DISK;
-        loss.lost_in = history_writer(&tracing->ops[entry->acked]);
+        loss.lost_in = history_writer(&tracing->ops[op]);
     }
     return loss;
 }
@@ -303,7 +303,7 @@ static void find_losses(const struct tracing *tracing, struct missing_writes *to
             continue;
         acknowledged++;
         if (!entry->kept || tracing->marks[i].doubtful || tracing->marks[i].undone)
-            *array_add(to->at, to->count, to->cap) = explain(tracing, entry);
+            *array_add(to->at, to->count, to->cap) = explain(tracing, entry, entry->acked);
     }
     for (uint32_t i = 0; i < tracing->calls.count; i++) {
         const struct call *call = &tracing->calls.at[i];
@@ -315,6 +315,7 @@ static void find_losses(const struct tracing *tracing, struct missing_writes *to
     }
     for (uint32_t i = 0; i < to->count; i++) {
         to->maybe_read += history->ops[to->at[i].op].maybe_read;
+        to->at[i].only_maybe_read = !to->at[i].doubtful && history->ops[to->at[i].op].maybe_read;
         to->at[i].doubtful |= history->ops[to->at[i].op].maybe_read;
     }
     for (uint32_t i = 0; i < history->count; i++)
@@ -325,6 +326,19 @@ static void find_losses(const struct tracing *tracing, struct missing_writes *to
     to->acknowledged = acknowledged;
     if (to->count > 0)
         qsort(to->at, to->count, sizeof(loss), loss_order);
+}
+
+static void find_unacknowledged(const struct tracing *tracing, struct missing_writes *to)
+{
+    for (uint32_t i = 1; i < tracing->versions->count && tracing->versions->claim_count > 0; i++) {
+        const struct versions_entry *entry = &tracing->versions->at[i];
+        if (entry->acked != VERSIONS_NO_OP || entry->maker == VERSIONS_NO_OP || entry->kept ||
+            !tracing_judges(tracing, &tracing->ops[entry->maker]))
+            continue;
+        struct missing_write loss = explain(tracing, entry, entry->maker);
+        loss.doubtful |= !entry->named || loss.reason == MISSING_UNEXPLAINED;
+        *array_add(to->unacknowledged, to->unacknowledged_count, to->unacknowledged_cap) = loss;
+    }
 }
 
 static void find_self_refused(const struct tracing *tracing, struct missing_writes *to)
@@ -475,6 +489,7 @@ void check_lost_by_version(const struct history *history, struct versions *versi
                                           .repeated_elsewhere = tracing.calls.repeated_elsewhere,
                                           .replaced_by_twins = tracing.replaced_by_twins};
     find_losses(&tracing, ret_losses, ret);
+    find_unacknowledged(&tracing, ret_losses);
     find_self_refused(&tracing, ret_losses);
     tracing_find_findings(&tracing, ret_losses);
     find_questions(&tracing, ret_losses);
@@ -487,6 +502,7 @@ void check_lost_by_version(const struct history *history, struct versions *versi
 void missing_writes_deinit(struct missing_writes *losses)
 {
     free(losses->at);
+    free(losses->unacknowledged);
     free(losses->findings);
     free(losses->questions);
     *losses = (struct missing_writes){0};

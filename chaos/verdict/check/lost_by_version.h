@@ -56,8 +56,9 @@ struct missing_write {
     uint8_t state;  /* the same, but before any deletion of the table */
     bool table_deleted;
     bool deletion, strong;
-    bool late;     /* OVERWRITTEN: by a request that its client had given up */
-    bool doubtful; /* it may not be missing; only the figures `unjudged*` count it */
+    bool late;            /* OVERWRITTEN: by a request that its client had given up */
+    bool doubtful;        /* it may not be missing; only the figures `unjudged*` count it */
+    bool only_maybe_read; /* the only doubt is whether its client has read the answer */
 };
 
 /* What has become of one item of a transaction. */
@@ -82,6 +83,10 @@ struct missing_finding {
 struct missing_writes {
     struct missing_write *at; /* by the time of the answer */
     uint32_t count, cap;
+    /* Only if writes hold operations' ids: further versions that are gone, though their tries were
+     * not acknowledged. Their operations may have succeeded all the same. */
+    struct missing_write *unacknowledged;
+    uint32_t unacknowledged_count, unacknowledged_cap;
     struct missing_finding *findings; /* by kind */
     uint32_t finding_count, finding_cap;
     uint32_t *questions; /* the items whose rows could tell more; the doubtful ones come first */

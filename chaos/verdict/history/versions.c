@@ -51,6 +51,7 @@ void versions_deinit(struct versions *versions)
     numbering_deinit(&versions->by_paths);
     numbering_deinit(&versions->by_unit);
     free(versions->works);
+    free(versions->claims);
     free(versions->units);
     free(versions->paths);
     free(versions->names);
@@ -228,6 +229,34 @@ static void *duplicate(const void *array, uint32_t count, size_t size)
     while (cap < count)
         cap *= 2;
     return memcpy(xmalloc(cap * size), array, count * size);
+}
+
+void versions_add_claim(struct versions *versions, struct versions_claim claim)
+{
+    const uint32_t count = versions->claim_count++;
+    versions->claims = extend(versions->claims, count, sizeof(claim));
+    if (claim.count == 0) /* place it at the end of the one before, to keep the order */
+        claim.first =
+            count == 0 ? 0 : versions->claims[count - 1].first + versions->claims[count - 1].count;
+    versions->claims[count] = claim;
+}
+
+uint32_t versions_find_claims(const struct versions *versions, uint32_t op,
+                              const struct versions_claim **ret)
+{
+    const struct versions_claim *claims = versions->claims;
+    uint32_t first = 0, end = versions->claim_count;
+    while (first < end) {
+        uint32_t middle = first + (end - first) / 2;
+        if (claims[middle].first + claims[middle].count <= op)
+            first = middle + 1;
+        else
+            end = middle;
+    }
+    while (end < versions->claim_count && claims[end].first <= op)
+        end++;
+    *ret = end > first ? &claims[first] : NULL;
+    return end - first;
 }
 
 void versions_fork(const struct versions *from, struct versions *ret)

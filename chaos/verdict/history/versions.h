@@ -15,6 +15,7 @@
 #include "chaos/verdict/history/final_state.h"
 #include "chaos/verdict/history/history.h"
 #include "chaos/verdict/history/numbering.h"
+#include "chaos/verdict/history/operation_id.h"
 #include "conflict/base/arena.h"
 
 #define VERSIONS_NO_OP UINT32_MAX
@@ -98,6 +99,14 @@ struct versions_work {
     uint8_t trace[16]; /* all zero: it has no trace id */
 };
 
+/* The writes of one request that hold the id of a user's operation. */
+struct versions_claim {
+    struct operation_id id;
+    uint32_t first; /* in the history */
+    uint16_t count; /* 0: they went to tables that do not count */
+    bool shared;    /* they hold other ids too */
+};
+
 struct versions {
     struct arena arena;
     struct versions_name *names;
@@ -106,7 +115,10 @@ struct versions {
     struct versions_entry *at;
     struct versions_paths *paths;
     struct versions_work *works;
-    const char **units; /* their names */
+    const char **units;            /* their names */
+    struct versions_claim *claims; /* in the order of their writes, and numbered from 0 */
+    uint32_t claim_count;
+    bool ids_cut; /* a request had more ids than its row could keep */
     /* Each count includes the unused number 0. */
     uint32_t name_count, table_count, item_count, count, paths_count, work_count, unit_count;
     struct numbering by_name, by_id, by_key, by_named_key, by_version, by_paths, by_unit;
@@ -140,6 +152,10 @@ uint32_t versions_get_paths(struct versions *versions, struct versions_paths pat
 uint32_t versions_get_unit(struct versions *versions, struct bytes name);
 /* Each request adds its own, so compare the members and not the numbers. */
 uint32_t versions_add_work(struct versions *versions, struct versions_work work);
+void versions_add_claim(struct versions *versions, struct versions_claim claim);
+/* Finds the claims on the write with this index. Returns their number. */
+uint32_t versions_find_claims(const struct versions *versions, uint32_t op,
+                              const struct versions_claim **ret);
 /* Makes a copy for the judge, which may add versions and set the members marked "judged". The copy
  * borrows all else from the original. */
 void versions_fork(const struct versions *from, struct versions *ret);

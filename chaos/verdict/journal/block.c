@@ -14,6 +14,8 @@ enum {
     STORED_STRUCK = 0x08
 };                                                        /* bits beside the outcome */
 enum { STORED_WORK = 1 << 30, STORED_DROPPED = 1 << 29 }; /* bits beside tail_len */
+#define STORED_IDS (UINT32_C(1) << 31)                    /* likewise */
+enum { STORED_IDS_CUT = 1 << 15 };                        /* beside the count of ids */
 enum { STORED_ENDPOINT = 1 << 26 }; /* times enum journal_endpoint, below those */
 
 struct __attribute__((packed)) stored_row {
@@ -36,7 +38,8 @@ struct stored_rest {
 };
 
 _Static_assert(BLOCK_BYTES_FULL + sizeof(struct stored_row) + 2 * sizeof(uint32_t) +
-                       sizeof(struct stored_work) + WORK_UNIT_MAX + TAIL_BYTES_MAX +
+                       sizeof(struct stored_work) + WORK_UNIT_MAX + sizeof(uint16_t) +
+                       JOURNAL_IDS_MAX * sizeof(struct journal_id) + TAIL_BYTES_MAX +
                        sizeof(struct stored_rest) + JOURNAL_REQUEST_MAX <=
                    BLOCK_BYTES_MAX,
                "the largest entry fits");
@@ -75,6 +78,13 @@ static void append_work(const struct journal_work *work, struct buf *to)
     buf_append_bytes(to, work->unit);
 }
 
+static void append_ids(struct journal_ids ids, struct buf *to)
+{
+    const uint16_t count = ids.count | (ids.cut ? STORED_IDS_CUT : 0);
+    buf_append(to, &count, sizeof(count));
+    buf_append(to, ids.at, ids.count * sizeof(*ids.at));
+}
+
 void block_append_row(const struct journal_row *row, struct bytes tail, struct buf *to)
 {
     check(tail.len + row->outline.len <= TAIL_BYTES_MAX);
@@ -86,7 +96,8 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
         .call = row->call,
         .connection = row->connection,
         .tail_len = (uint32_t)tail.len | (has_work(&row->work) ? STORED_WORK : 0) |
-                    (row->dropped ? STORED_DROPPED : 0) | row->endpoint * STORED_ENDPOINT,
+                    (row->dropped ? STORED_DROPPED : 0) | (row->ids.count > 0 ? STORED_IDS : 0) |
+                    row->endpoint * STORED_ENDPOINT,
         .status = row->status,
         .region = (uint8_t)row->region,
         .attempt = row->attempt,
@@ -103,6 +114,8 @@ void block_append_row(const struct journal_row *row, struct bytes tail, struct b
         buf_append(to, &row->token, sizeof(row->token));
     if (stored.tail_len & STORED_WORK)
         append_work(&row->work, to);
+    if (stored.tail_len & STORED_IDS)
+        append_ids(row->ids, to);
     buf_append_bytes(to, tail);
     if (row->outcome == JOURNAL_DONE)
         return;
@@ -150,6 +163,21 @@ static bool take_work(struct bytes *from, struct journal_work *to)
            to->waited_ms <= WORK_WAITED_MS_MAX && to->ignored >> WORK_HEADER_COUNT == 0;
 }
 
+static bool take_ids(struct bytes *from, struct journal_ids *to)
+{
+    uint16_t count;
+    struct bytes ids;
+    if (!take_copy(from, &count, sizeof(count)) ||
+        !bytes_take(from, count % STORED_IDS_CUT * sizeof(*to->at), &ids))
+        return false;
+    *to = (struct journal_ids){(const struct journal_id *)ids.at, count % STORED_IDS_CUT,
+                               count & STORED_IDS_CUT};
+    for (uint32_t i = 0; i < to->count; i++)
+        if (to->at[i].entry > JOURNAL_ENTRIES_MAX || operation_id_is_none(&to->at[i].id))
+            return false;
+    return to->count > 0 && to->count <= JOURNAL_IDS_MAX;
+}
+
 static bool take_body(struct bytes *from, struct stored_rest rest, struct bytes *request,
                       struct bytes *outline)
 {
@@ -172,21 +200,24 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
     struct stored_rest rest = {0};
     struct bytes tail, request = BYTES_NONE, outline = BYTES_NONE;
     struct journal_work work = {0};
+    struct journal_ids ids = {0};
     uint32_t digest = 0, token = 0;
     if (!take_copy(from, &stored, sizeof(stored)) ||
         (stored.outcome & STORED_DIGEST &&
          (!take_copy(from, &digest, sizeof(digest)) || digest == 0)) ||
         (stored.outcome & STORED_TOKEN &&
          (!take_copy(from, &token, sizeof(token)) || token == 0)) ||
-        (stored.tail_len & STORED_WORK && !take_work(from, &work)))
+        (stored.tail_len & STORED_WORK && !take_work(from, &work)) ||
+        (stored.tail_len & STORED_IDS && !take_ids(from, &ids)))
         return false;
     bool loader = stored.outcome & STORED_LOADER, statement = stored.outcome & STORED_STATEMENT;
     bool struck = stored.outcome & STORED_STRUCK;
     uint32_t endpoint =
-        (stored.tail_len & ~(uint32_t)(STORED_WORK | STORED_DROPPED)) / STORED_ENDPOINT;
+        (stored.tail_len & ~(STORED_IDS | STORED_WORK | STORED_DROPPED)) / STORED_ENDPOINT;
     stored.outcome &= STORED_STRUCK - 1;
     if (endpoint >= JOURNAL_ENDPOINT_COUNT || stored.outcome > STORED_RESET ||
-        ((loader || struck || statement || (digest | token | endpoint) != 0 || has_work(&work)) &&
+        ((loader || struck || statement || (digest | token | endpoint | ids.count) != 0 ||
+          has_work(&work)) &&
          stored.outcome == STORED_RESET) ||
         (statement && statement_called_for((enum op_kind)stored.kind) == OP_KIND_COUNT) ||
         stored.kind > OP_KIND_COUNT || stored.region > REGION_ID_MAX ||
@@ -213,6 +244,7 @@ bool block_take_entry(struct bytes *from, struct block_entry *ret)
                                         .outcome = (enum journal_outcome)stored.outcome,
                                         .endpoint = (enum journal_endpoint)endpoint,
                                         .work = work,
+                                        .ids = ids,
                                         .request = request,
                                         .request_len = rest.request_len,
                                         .outline = outline,

@@ -7,8 +7,9 @@
  * missing. Numbers have the machine's byte order: the file to keep is the text (line.h).
  *
  *   block    struct block_head | entry...
- *   entry    struct stored_row | [digest] | [token] | [work] | tail | unless done: rest
+ *   entry    struct stored_row | [digest] | [token] | [work] | [ids] | tail | unless done: rest
  *   work     struct stored_work | unit
+ *   ids      their count | struct journal_id...
  *   rest     struct stored_rest | request | outline
  *
  * An entry is a row, or the note that a client has reset its connection or one stream. */

@@ -114,6 +114,8 @@ struct history_op *journal_add_op(struct request *request, uint16_t name, uint32
         builder->tally->has_gap = builder->tally->too_many = true;
         return NULL;
     }
+    if (request->entry <= JOURNAL_ENTRIES_MAX)
+        request->ops_by_entry[request->entry] = index + 1;
     struct history_op *op = &builder->history->ops[index];
     op->table = name == 0 ? HISTORY_TABLE_NONE : name;
     op->key = item == 0 ? HISTORY_KEY_NONE : item;
@@ -285,14 +287,15 @@ static void add_request(struct request *request, const struct body_targets *targ
     request->op.role = quality.grade == QUALITY_NEITHER ? HISTORY_EVIDENCE : HISTORY_FURTHER;
     if (builder->sampler != NULL && sampler_skips(builder->sampler, request))
         return;
-    for (uint32_t i = 0; i < targets->count; i++)
-        add_target(request, &targets->at[i]);
+    while (request->entry < targets->count)
+        add_target(request, &targets->at[request->entry++]);
     if (targets->count == 0 && !request->tail->head.has_items)
         note_missing_key(request);
     if (targets->count == 0 && request->tail->table_count > 0)
         journal_add_reported(request);
     else if (targets->count == 0)
         (void)journal_add_op(request, 0, 0, TAIL_ACTION_NONE);
+    journal_add_claims(request);
     if (request->has_checks)
         add_lone_check(request, targets);
     count_refused_statements(request);

@@ -14,6 +14,8 @@ struct request {
     const struct tail *tail;
     struct history_op op; /* what its operations have in common */
     uint32_t first;       /* of them */
+    /* The entry of the body that the next operation is for, from 1; and the operation of each. */
+    uint32_t entry, ops_by_entry[JOURNAL_ENTRIES_MAX + 1]; /* 1 + its index; 0: it has none */
     bool writes;
     bool has_checks; /* it is a transaction with a ConditionCheck */
 };
@@ -42,5 +44,7 @@ bool journal_reads_many(const struct journal_row *row);
 struct history_op *journal_add_op(struct request *request, uint16_t name, uint32_t item,
                                   enum tail_action action);
 void journal_add_reported(struct request *request);
+/* history_claims.c: notes whose writes the request's operations are. */
+void journal_add_claims(const struct request *request);
 
 #endif

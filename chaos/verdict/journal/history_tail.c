@@ -223,11 +223,14 @@ void journal_add_reported(struct request *request)
     for (uint32_t i = 0; i < request->tail->table_count; i++) {
         const struct tail_table *reported = &request->tail->tables[i];
         uint16_t name = journal_get_name(request->builder, reported->name);
+        uint32_t table = name != 0 ? journal_note_served(request, name, reported) : 0;
+        for (uint32_t j = 0; j < reported->item_count; j++) {
+            request->entry++;
+            if (table != 0)
+                add_reported_item(request, table, reported, &reported->items[j]);
+        }
         if (name == 0)
             continue;
-        uint32_t table = journal_note_served(request, name, reported);
-        for (uint32_t j = 0; table != 0 && j < reported->item_count; j++)
-            add_reported_item(request, table, reported, &reported->items[j]);
         struct history_op *op =
             reported->item_count == 0 ? journal_add_op(request, name, 0, TAIL_ACTION_NONE) : NULL;
         if (op != NULL)

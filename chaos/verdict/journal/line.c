@@ -178,6 +178,18 @@ static void write_work(struct buf *to, const struct journal_work *work)
         buf_append_u8(to, ']');
 }
 
+static void write_ids(struct buf *to, struct journal_ids ids)
+{
+    for (uint32_t i = 0; i < ids.count; i++) {
+        buf_append_text(to, i == 0 ? ",\"operation_ids\":[{\"id\":\"" : ",{\"id\":\"");
+        operation_id_print(&ids.at[i].id, to);
+        buf_append_u8(to, '"');
+        write_number(to, "entry", ids.at[i].entry);
+        buf_append_text(to, i + 1 == ids.count ? "}]" : "}");
+    }
+    write_flag(to, "more_ids", ids.cut);
+}
+
 void journal_line_row(const struct journal_row *row, const struct tail *tail,
                       const struct line_notes *notes, uint64_t began_ns, struct buf *to)
 {
@@ -211,6 +223,7 @@ void journal_line_row(const struct journal_row *row, const struct tail *tail,
     write_number(to, "attempt", row->attempt);
     write_text(to, "endpoint", bytes_text(endpoint_words[row->endpoint]));
     write_work(to, &row->work);
+    write_ids(to, row->ids);
     write_flag(to, "loader", row->loader);
     write_flag(to, "maybe_read", row->reset_ns != 0);
     write_flag(to, "struck", row->struck);
@@ -444,6 +457,23 @@ static void read_work(struct object *object, struct journal_work *ret)
     require(object, "ignored_headers", (uint32_t)__builtin_popcount(ret->ignored) == count);
 }
 
+static struct journal_ids read_ids(struct object *object)
+{
+    uint32_t count;
+    const json_t *list = get_list(object, "operation_ids", JOURNAL_IDS_MAX, &count);
+    struct journal_id *ids = arena_array(&object->parse->arena, struct journal_id, count);
+    for (uint32_t i = 0; i < count; i++) {
+        struct object each = {object->parse, json_array_get(list, i), 0};
+        ids[i].id = operation_id_parse(get_text(&each, "id", OPERATION_ID_TEXT_LEN));
+        ids[i].entry = (uint8_t)get_number(&each, "entry", JOURNAL_ENTRIES_MAX);
+        require(&each, "id", !operation_id_is_none(&ids[i].id));
+        require_no_more(&each, "operation_ids");
+    }
+    bool cut = get(object, "more_ids", JSON_TRUE) != NULL;
+    require(object, "more_ids", !cut || count > 0);
+    return (struct journal_ids){ids, (uint16_t)count, cut};
+}
+
 static void read_row(struct object *object, struct journal_row *ret)
 {
     uint8_t call[sizeof(ret->call)];
@@ -469,6 +499,7 @@ static void read_row(struct object *object, struct journal_row *ret)
     ret->attempt = (uint8_t)get_number(object, "attempt", UINT8_MAX);
     ret->endpoint = (enum journal_endpoint)get_word(object, "endpoint", endpoint_words);
     read_work(object, &ret->work);
+    ret->ids = read_ids(object);
     ret->loader = get(object, "loader", JSON_TRUE) != NULL;
     if (get(object, "maybe_read", JSON_TRUE) != NULL && ret->left_ns != 0) {
         ret->reset_ns = ret->left_ns;

@@ -5,6 +5,7 @@
 /* What the journal holds: one row for each request that passed the front door, and gaps where rows
  * are missing. Both readers (reader.h, line.h) hand them to a visitor. */
 
+#include "chaos/verdict/journal/ids.h"
 #include "chaos/verdict/journal/work.h"
 #include "region/api/harness/tail.h"
 #include "region/op/statement.h"
@@ -50,6 +51,7 @@ struct journal_row {
     enum journal_outcome outcome;
     enum journal_endpoint endpoint;
     struct journal_work work;
+    struct journal_ids ids; /* of a write, while the front door searches for them */
     /* The beginning of the request's body, if the outcome is UNKNOWN, or if it is NOT_DONE and the
      * tail names no item. */
     struct bytes request;

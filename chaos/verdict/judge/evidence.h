@@ -339,8 +339,9 @@ struct evidence {
      * or there was no time to measure it. */
     uint64_t asked_per_s, begun_per_s;
     uint64_t requests_due, requests_late; /* of workload.requests; see struct sender_counts */
-    bool exited;                          /* an exec workload's program has ended */
-    int exit_code;                        /* with this; 128 + the signal */
+    uint64_t ids_since_ns; /* later writes were searched for operations' ids; 0: none was */
+    bool exited;           /* an exec workload's program has ended */
+    int exit_code;         /* with this; 128 + the signal */
     bool cut_off; /* it did not end by itself: the run was over, and a signal of ours ended it */
     uint64_t crashed_ns; /* when it ended by itself with a code other than 0; 0: it did not */
     bool notes_crashes;  /* false: an older release saved the run */

@@ -363,6 +363,7 @@ void outcome_judge(const struct evidence *evidence, uint64_t (*now_ns)(void), st
     measure_operations(outcome);
     measure_users(outcome);
     measure_operations_outages(outcome);
+    (void)try_check(&judge, CHECKER_OPERATIONS, affected_judge);
     measure_weak_order(outcome);
     judge_thresholds(outcome);
 }

@@ -13,6 +13,7 @@
 #include "chaos/verdict/check/staleness.h"
 #include "chaos/verdict/history/verdict.h"
 #include "chaos/verdict/judge/accounting.h"
+#include "chaos/verdict/judge/affected.h"
 #include "chaos/verdict/judge/evidence.h"
 #include "chaos/verdict/judge/user_figures.h"
 
@@ -31,7 +32,8 @@
     X(STALENESS, "staleness")                                                                      \
     X(CONVERGE, "converge")                                                                        \
     X(HOMES, "homes")                                                                              \
-    X(USER, "check")
+    X(USER, "check")                                                                               \
+    X(OPERATIONS, "operations")
 
 #define OUTCOME_ENUMERATOR(name, text) CHECKER_##name,
 enum checker { CHECKER_NONE, OUTCOME_CHECKERS(OUTCOME_ENUMERATOR) CHECKER_COUNT };
@@ -93,11 +95,13 @@ struct outcome {
     struct missing_writes missing; /* of a program */
     struct proven_loss *recalled;  /* further lost writes, whose rows are gone */
     uint32_t recalled_count;
+    uint8_t *delays; /* by version: enum delay. NULL unless writes hold operations' ids */
     struct rto_table rto;
     struct failover_figures failover;
     struct failover_outage worst_outage; /* for `failed_over` */
     struct user_figures users;
     struct operation_figures operations;
+    struct affected affected;
     struct staleness_table staleness;
     struct chain_forks forks;
     struct takeover_times *home_times; /* of each of the evidence's homes.outages */

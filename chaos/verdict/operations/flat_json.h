@@ -12,7 +12,7 @@
 
 /* FLAT_ABSENT also stands for null, and FLAT_NESTED for a list or an object. */
 enum flat_kind { FLAT_ABSENT, FLAT_TEXT, FLAT_NUMBER, FLAT_TRUE, FLAT_FALSE, FLAT_NESTED };
-enum { FLAT_MEMBERS_MAX = 8 };
+enum { FLAT_MEMBERS_MAX = 9 };
 
 struct flat_value {
     enum flat_kind kind;

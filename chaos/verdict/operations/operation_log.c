@@ -64,6 +64,7 @@ static void free_texts(struct operation_texts *texts)
 void operation_log_deinit(struct operation_log *log)
 {
     free(log->rows);
+    free(log->ids);
     free_texts(&log->names);
     free_texts(&log->errors);
     *log = (struct operation_log){0};
@@ -73,8 +74,20 @@ bool operation_log_add(struct operation_log *log, struct operation operation)
 {
     if (log->count == OPERATIONS_MAX)
         return false;
+    const uint32_t cap = log->cap;
     *array_add(log->rows, log->count, log->cap) = operation;
+    if (log->ids != NULL && log->cap != cap)
+        log->ids = xrealloc(log->ids, log->cap * sizeof(*log->ids));
+    operation_log_set_id(log, (struct operation_id){0});
     return true;
+}
+
+void operation_log_set_id(struct operation_log *log, struct operation_id id)
+{
+    if (log->ids == NULL && !operation_id_is_none(&id))
+        log->ids = xcalloc(log->cap, sizeof(*log->ids));
+    if (log->ids != NULL)
+        log->ids[log->count - 1] = id;
 }
 
 void operation_log_copy(const struct operation_log *from, uint64_t since_ns,
@@ -82,20 +95,25 @@ void operation_log_copy(const struct operation_log *from, uint64_t since_ns,
 {
     copy_texts(&from->names, &to->names);
     copy_texts(&from->errors, &to->errors);
-    operations_each(row, from)
-        if (row->end_ns >= since_ns)
-            (void)operation_log_add(to, *row);
-        else if (row->outcome == OPERATION_FAILED)
+    operations_each(row, from) {
+        if (row->end_ns < since_ns && row->outcome == OPERATION_FAILED)
             numbers_raise(&to->failed_before_ns, row->end_ns);
+        if (row->end_ns >= since_ns && operation_log_add(to, *row) && from->ids != NULL)
+            operation_log_set_id(to, from->ids[row - from->rows]);
+    }
     to->forgotten_ns = from->forgotten_ns > since_ns ? from->forgotten_ns : 0;
 }
 
 void operation_log_cut(struct operation_log *log, uint64_t until_ns)
 {
     uint32_t kept = 0;
-    operations_each(row, log)
-        if (row->start_ns <= until_ns)
-            log->rows[kept++] = *row;
+    operations_each(row, log) {
+        if (row->start_ns > until_ns)
+            continue;
+        if (log->ids != NULL)
+            log->ids[kept] = log->ids[row - log->rows];
+        log->rows[kept++] = *row;
+    }
     log->count = kept;
 }
 
@@ -145,6 +163,8 @@ static void forget_older_half(struct operation_log *log)
         numbers_raise(&log->forgotten_ns, log->rows[i].end_ns + 1);
     log->count -= half;
     memmove(log->rows, log->rows + half, log->count * sizeof(*log->rows));
+    if (log->ids != NULL)
+        memmove(log->ids, log->ids + half, log->count * sizeof(*log->ids));
 }
 
 /* Wider bins blur more, so they are used only while the narrower ones leave too many rows. */
@@ -162,7 +182,10 @@ static void make_room(struct operation_log *log)
 
 void operation_log_roll(struct operation_log *log, struct operation operation)
 {
-    if (log->count >= 2 * OPERATIONS_EXACT_MIN && log->count >= log->next_merge_count)
+    if (log->ids == NULL && log->count >= 2 * OPERATIONS_EXACT_MIN &&
+        log->count >= log->next_merge_count)
         make_room(log);
+    else if (log->count == OPERATIONS_MAX)
+        forget_older_half(log);
     check(operation_log_add(log, operation));
 }

@@ -5,9 +5,10 @@
 /* The history of users' operations. An operation is one thing that a user asked for: a request to
  * the switch, or a piece of work that the program has reported. Times are CLOCK_MONOTONIC's.
  *
- * The switch may serve for weeks, so its log merges old operations and at last forgets them. */
+ * The switch may serve for weeks, so its log merges old operations and at last forgets them. A run
+ * whose operations have ids merges none, because each of them may have lost its writes. */
 
-#include "conflict/base/bytes.h"
+#include "chaos/verdict/history/operation_id.h"
 
 #define OPERATION_OUTCOMES(X)                                                                      \
     X(OK, "ok")                                                                                    \
@@ -53,6 +54,7 @@ struct operation_texts {
 struct operation_log {
     uint8_t source; /* enum operation_source */
     struct operation *rows;
+    struct operation_id *ids; /* by row; NULL: no row has one */
     uint32_t count, cap;
     struct operation_texts names, errors;
     uint64_t stopped_ns;       /* when the log was read, or the run stopped its load */
@@ -85,6 +87,15 @@ static inline struct operation operation_make(enum operation_outcome outcome, ui
 void operation_log_deinit(struct operation_log *log);
 /* False: the log has OPERATIONS_MAX rows. */
 bool operation_log_add(struct operation_log *log, struct operation operation);
+/* Gives an id, which may be none, to the row that was added last. */
+void operation_log_set_id(struct operation_log *log, struct operation_id id);
+/* NULL: the row has none. */
+static inline const struct operation_id *operation_log_id(const struct operation_log *log,
+                                                          const struct operation *row)
+{
+    const struct operation_id *id = log->ids != NULL ? &log->ids[row - log->rows] : NULL;
+    return id != NULL && !operation_id_is_none(id) ? id : NULL;
+}
 /* Adds an operation that has just ended, and makes room by merging or forgetting old ones. */
 void operation_log_roll(struct operation_log *log, struct operation operation);
 /* Fills an empty log with the operations that ended from since_ns on. */

@@ -19,7 +19,7 @@ enum { ID, NAME, START, END, OK, ERROR };
 static const char *const keys[] = {"id", "name", "start", "end", "ok", "error", NULL};
 
 /* Only a hash of each id is kept, so that long ids cost no memory. */
-struct operation_id {
+struct known_id {
     uint64_t hash; /* 0: the slot is free */
     uint64_t start_ns;
     uint16_t name;
@@ -30,7 +30,7 @@ static const char too_many[] = "the file has more than 16,777,216 operations";
 
 /* ---- Ids ---- */
 
-static struct operation_id *find_slot(struct operation_id *ids, uint32_t cap, uint64_t hash)
+static struct known_id *find_slot(struct known_id *ids, uint32_t cap, uint64_t hash)
 {
     uint32_t at = (uint32_t)hash & (cap - 1);
     while (ids[at].hash != 0 && ids[at].hash != hash)
@@ -41,7 +41,7 @@ static struct operation_id *find_slot(struct operation_id *ids, uint32_t cap, ui
 static void grow_ids(struct operation_reader *reader)
 {
     const uint32_t cap = reader->id_cap == 0 ? 1024 : 2 * reader->id_cap;
-    struct operation_id *ids = xcalloc(cap, sizeof(*ids));
+    struct known_id *ids = xcalloc(cap, sizeof(*ids));
     for (uint32_t i = 0; i < reader->id_cap; i++)
         if (reader->ids[i].hash != 0)
             *find_slot(ids, cap, reader->ids[i].hash) = reader->ids[i];
@@ -136,7 +136,11 @@ static const char *add_ended(struct operation_reader *reader, uint64_t start_ns,
     struct operation operation =
         operation_make(ok ? OPERATION_OK : OPERATION_FAILED, start_ns, end_ns, name);
     operation.error = ok ? 0 : operation_texts_add(&reader->log->errors, values[ERROR].text);
-    return add(reader, operation);
+    const uint32_t count = reader->log->count;
+    const char *why = add(reader, operation);
+    if (reader->log->count > count && values[ID].kind == FLAT_TEXT)
+        operation_log_set_id(reader->log, operation_id_parse(values[ID].text));
+    return why;
 }
 
 /* An end may repeat the start of its operation. */
@@ -145,13 +149,13 @@ static const char *join(struct operation_reader *reader, uint64_t start_ns, uint
     if (reader->id_count >= reader->id_cap / 4 * 3)
         grow_ids(reader);
     const uint64_t hash = hash_of(&reader->object.values[ID]);
-    struct operation_id *id = find_slot(reader->ids, reader->id_cap, hash);
+    struct known_id *id = find_slot(reader->ids, reader->id_cap, hash);
     if (id->hash == 0) {
         if (start_ns == NO_TIME)
             return "no earlier line has started an operation with its `id`";
         if (reader->id_count == OPERATIONS_MAX)
             return too_many;
-        *id = (struct operation_id){hash, start_ns, name_of(reader), .open = true};
+        *id = (struct known_id){hash, start_ns, name_of(reader), .open = true};
         reader->id_count++;
     } else if (!id->open || end_ns == NO_TIME ||
                (start_ns != NO_TIME && llabs((int64_t)(start_ns - id->start_ns)) > ROUNDING_NS)) {
@@ -240,7 +244,7 @@ void operation_reader_finish(struct operation_reader *reader, uint64_t ended_ns)
     if (last.len > 0 && last.at[last.len - 1] == '}') /* any other was cut off */
         take_line(reader, last);
     for (uint32_t i = 0; i < reader->id_cap; i++) {
-        const struct operation_id *id = &reader->ids[i];
+        const struct known_id *id = &reader->ids[i];
         if (id->open)
             count_line(reader, add(reader, operation_make(OPERATION_UNFINISHED, id->start_ns,
                                                           id->start_ns +

@@ -32,7 +32,7 @@ struct operation_reader {
     bool skipping;      /* the rest of a line that is too long */
     uint64_t line_count;
     struct flat_object object;
-    struct operation_id *ids; /* open addressing, by hash */
+    struct known_id *ids; /* open addressing, by hash */
     uint32_t id_count, id_cap;
 };
 

@@ -104,6 +104,18 @@ struct lost_work lost_work(const struct history *history, const struct history_o
     return named;
 }
 
+static void put_operation_ids(const struct outcome *outcome, uint32_t op, struct buf *to)
+{
+    const struct versions_claim *claims;
+    const uint32_t count =
+        outcome->versions != NULL ? versions_find_claims(outcome->versions, op, &claims) : 0;
+    for (uint32_t i = 0; i < count; i++) {
+        buf_append_text(to, i == 0 ? ",\"operation_ids\":[\"" : ",\"");
+        operation_id_print(&claims[i].id, to);
+        buf_append_text(to, i + 1 == count ? "\"]" : "\"");
+    }
+}
+
 void report_lost_entry(const struct outcome *outcome, const struct missing_write *loss,
                        struct buf *to)
 {
@@ -134,6 +146,7 @@ void report_lost_entry(const struct outcome *outcome, const struct missing_write
     }
     if (work.trace.text[0] != 0)
         buf_printf(to, ",\"trace\":\"%s\"", work.trace.text);
+    put_operation_ids(outcome, loss->op, to);
     if (loss->image != NULL) {
         buf_append_text(to, ",\"item\":");
         buf_append_text(to, loss->image);

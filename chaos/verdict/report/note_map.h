@@ -58,6 +58,13 @@ NOTE(TORN, REMARK, "",
      "{count} transaction[ was|s were] torn: only some of [its|their] writes were kept.")
 NOTE(GRANTED_TWICE, REMARK, "", "Optimistic locking did not protect {count} item[|s]: two "
      "conflicting conditional writes both succeeded.")
+NOTE(OPERATIONS_DROPPED, REMARK, "", "{count} operation[|s] succeeded for [its user|their users], "
+     "but stored nothing.", "Fail an operation when its write fails, or retry the write until it succeeds.")
+NOTE(OPERATIONS_LOST, REMARK, "", "{count} operation[|s] succeeded, and then lost [its|their] writes.")
+NOTE(OPERATIONS_OVERWRITTEN, REMARK, "",
+     "{count} operation[|s] succeeded, and then had [its|their] writes overwritten.")
+NOTE(OPERATIONS_STRANDED, REMARK, "", "{count} operation[|s] succeeded, but [its|their] writes "
+     "were missing in the other Regions until the outage was over.")
 NOTE(ONLY_UNTIL, REMARK, "", "Only the requests until {ago} ago were judged<, over {duration}>. "
      "Their writes count even if they were lost or overwritten later.")
 NOTE(ONLY_RECENT, REMARK, "", "Only the writes of the last {duration} were judged.")
@@ -312,6 +319,23 @@ NOTE(TORN_ITEMS, FIGURE, "Torn",
      "A transaction kept its write to {kept}, but not its write to {missing}.")
 NOTE(GRANTED_ITEM, FIGURE, "Twice",
      "{item}: conflicting writes passed their conditions in {regions}.")
+NOTE(OPERATIONS_UNSTORED, CAVEAT, "Affected", "{count} operation[|s] succeeded without a write, "
+     "although each one before the outage had a write.",
+     "Unless there was nothing to store, as when stock has run out, look for dropped writes.")
+NOTE(OPERATIONS_DUPLICATED, CAVEAT, "Affected", "{count} operation[|s] wrote more items than each "
+     "one before the outage, so [it|they] may have happened twice.",
+     "Retry with the same key, because a write that got an error may have taken effect.")
+NOTE(AFFECTED_OPERATION, FIGURE, "Affected",
+     "{name} {id} at {at}:< perhaps{-doubtful}> {harm}<, {items}>")
+NOTE(MORE_AFFECTED, FIGURE, "Affected", "and {count} more in {file}")
+NOTE(WRITES_UNOWNED, FIGURE, "Affected",
+     "{count} missing write[ holds|s hold] no operation's id, so [its user is|their users are] not known.")
+NOTE(IDS_CUT, CAVEAT, "Affected", "A write held more than {limit} ids of operations, so further "
+     "operations may be affected.")
+NOTE(OPERATIONS_CHECKED, FIGURE, "Operations",
+     "Dropped writes were looked for in {count} of {total} successes.")
+NOTE(OPERATIONS_UNCHECKED, FIGURE, "Operations", "None was checked for dropped writes. That needs "
+     "five successes of one name before the outage, each with its id in a write.")
 NOTE(DEPARTED, CAVEAT, "Split", "Table {table} in {regions}< comes from a replica that{-regrown}> "
      "has left its global table<, and lacks at least {count} write[|s] of {others}>.")
 NOTE(MORE_DEPARTED, FIGURE, "Split", "{count} more replica[|s] left too.")

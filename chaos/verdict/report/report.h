@@ -36,11 +36,15 @@ bool report_has_lost(const struct outcome *outcome);
 /* One entry as a JSON object, as in lost.ndjson, without the newline. */
 void report_lost_entry(const struct outcome *outcome, const struct missing_write *loss,
                        struct buf *to);
+/* The same for one entry of `outcome->affected`. */
+void report_affected_entry(const struct outcome *outcome, const struct affected_operation *entry,
+                           struct buf *to);
 
 #define REPORT_PAGE_NAME "report.html"
 #define REPORT_EVENTS_NAME "events.ndjson"
 #define REPORT_LOST_NAME "lost.ndjson"
-/* The lines that follow a verdict: where the page is, and the list if it has entries. */
+#define REPORT_AFFECTED_NAME "affected-operations.ndjson"
+/* The lines that follow a verdict: where the page is, and each list that has entries. */
 void report_print_paths(const struct outcome *outcome, const char *directory);
 
 /* Writes the files of docs/reference/run-files.md into the directory, each whole or not at all. */

@@ -125,6 +125,8 @@ void report_summarize(struct outcome *outcome)
     summary_risk(&summary);
     summary.topic = "missing";
     summary_missing(&summary);
+    summary.topic = "affected";
+    summary_affected(&summary);
     summary.topic = "service";
     summary_homes(&summary);
     summary.topic = "links";

@@ -54,6 +54,7 @@ void summary_users(struct summary *summary);
 void summary_accounting(struct summary *summary);
 void summary_risk(struct summary *summary);
 void summary_missing(struct summary *summary);
+void summary_affected(struct summary *summary);
 void summary_homes(struct summary *summary);
 void summary_links(struct summary *summary);
 /* It comes last, because it looks for caveats among the notes. */

@@ -44,6 +44,7 @@ static const struct line_field run_fields[] = {
     {LINE_OF(evidence, tables_unmet), .type = LINE_TEXT},
     {LINE_OF(evidence, requests_due), .type = LINE_U64},
     {LINE_OF(evidence, requests_late), .type = LINE_U64},
+    {LINE_OF(evidence, ids_since_ns), .type = LINE_MOMENT},
     {LINE_OF(evidence, asked_per_s), .type = LINE_U64},
     {LINE_OF(evidence, begun_per_s), .type = LINE_U64},
     {LINE_OF(evidence, logged_writes), .type = LINE_U64},

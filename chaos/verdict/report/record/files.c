@@ -165,6 +165,16 @@ static void fill_lost(const struct outcome *outcome, struct saved_sink *sink)
     }
 }
 
+static void fill_affected(const struct outcome *outcome, struct saved_sink *sink)
+{
+    for (uint32_t i = 0; i < outcome->affected.count; i++) {
+        report_affected_entry(outcome, &outcome->affected.at[i], &sink->to);
+        buf_append_u8(&sink->to, '\n');
+        if (sink->to.len >= CHUNK)
+            drain(sink);
+    }
+}
+
 static void fill_scenario(const struct evidence *evidence, struct saved_sink *sink)
 {
     buf_append_text(&sink->to, evidence->scenario_text);
@@ -192,6 +202,7 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
     };
     static const struct file final = {final_name, .save = saved_final_state_write};
     static const struct file operations = {operations_name, .save = saved_operations_write};
+    static const struct file affected = {REPORT_AFFECTED_NAME, .fill = fill_affected};
     if (mkdir(directory, 0755) != 0 && errno != EEXIST)
         return text_fail(error, "%s: cannot be made: %s\n", directory, strerror(errno));
     if (!outcome->evidence->has_journal) {
@@ -208,6 +219,10 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
     for (size_t i = 0; i < array_len(files); i++)
         if (!write_file(outcome, directory, files[i], error))
             return false;
+    if (outcome->affected.count == 0)
+        remove_file(directory, REPORT_AFFECTED_NAME);
+    else if (!write_file(outcome, directory, affected, error))
+        return false;
     return !report_has_lost(outcome) || report_write_lost(outcome, directory, error);
 }
 
@@ -216,6 +231,8 @@ void report_print_paths(const struct outcome *outcome, const char *directory)
     printf("report: %s/" REPORT_PAGE_NAME "\n", directory);
     if (report_has_lost(outcome) && outcome->missing.count > 0)
         printf("missing writes: %s/" REPORT_LOST_NAME "\n", directory);
+    if (outcome->affected.count > 0)
+        printf("affected operations: %s/" REPORT_AFFECTED_NAME "\n", directory);
 }
 
 /* ---- Reading ---- */

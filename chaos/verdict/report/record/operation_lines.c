@@ -14,9 +14,10 @@
 #define NAME_OF(name, text) text,
 static const char *const outcomes[] = {OPERATION_OUTCOMES(NAME_OF)};
 
-enum { OUTCOME, START, END, NAME, ERROR, REGION, COUNT, WAIT };
+enum { OUTCOME, START, END, NAME, ERROR, REGION, COUNT, WAIT, ID };
 static const char *const keys[] = {"outcome", "start_ns", "end_ns",  "name", "error",
-                                   "region",  "count",    "wait_ns", NULL};
+                                   "region",  "count",    "wait_ns", "id",   NULL};
+_Static_assert(array_len(keys) - 1 <= FLAT_MEMBERS_MAX, "each key has a value");
 
 /* ---- Writing ---- */
 
@@ -57,6 +58,11 @@ void operation_lines_write(const struct evidence *evidence, struct saved_sink *s
         if (log->source == OPERATIONS_OF_SWITCH)
             buf_printf(&sink->to, ",\"region\":\"%s\"",
                        sink->lines.cluster->region[row->region].name);
+        if (operation_log_id(log, row) != NULL) {
+            buf_append_text(&sink->to, ",\"id\":\"");
+            operation_id_print(operation_log_id(log, row), &sink->to);
+            buf_append_u8(&sink->to, '"');
+        }
         if (row->count > 1)
             buf_printf(&sink->to, ",\"count\":%" PRIu32 ",\"wait_ns\":%" PRIu64,
                        (uint32_t)row->count, row->wait_ns);
@@ -119,5 +125,11 @@ bool operation_line_read(struct saved_reader *reader, struct bytes line, struct 
         return text_fail(why, "expected whole numbers, and a start_ns that is not after end_ns");
     if (!read_region(reader->lines.cluster, &values[REGION], &row))
         return text_fail(why, "region: expected a Region of the scenario");
-    return operation_log_add(log, row) || text_fail(why, "more operations than a run can have");
+    const struct operation_id id = operation_id_parse(values[ID].text);
+    if (values[ID].kind != FLAT_ABSENT && operation_id_is_none(&id))
+        return text_fail(why, "id: expected a UUID that begins with " OPERATION_ID_PREFIX);
+    if (!operation_log_add(log, row))
+        return text_fail(why, "more operations than a run can have");
+    operation_log_set_id(log, id);
+    return true;
 }

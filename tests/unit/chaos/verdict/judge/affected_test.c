@@ -1,0 +1,208 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Each rule of docs/reference/affected-operations.md, on a model of one table. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "conflict/base/check.h"
+#include "tests/lib/report/replicas.h"
+
+#define CALM "aP0. bP0. cP0. dP0. eP0. "
+
+/* Plays a script, whose words are these:
+ *
+ *     a to z      begins or resumes the operation with this id; + gives its next write id z too
+ *     . !         it succeeds, or fails
+ *     P0 D0       it puts or deletes the item 0
+ *     U0 ?0 F0    that put takes effect with an error, has an unknown outcome, or fails
+ *     C0          it fails its condition
+ *     R0          it repeats the body of the last request
+ *     [ ]         an outage begins, or ends
+ *     >           Region 0 replicates
+ *     ~           later requests go to the other of the Regions 0 and 1
+ *     #           Region 0 loses its disk
+ *     _           time passes */
+struct player {
+    struct replicas *replicas;
+    struct evidence_fault *outage;
+    uint64_t start_ns;
+    uint8_t id, region;
+    bool shares;
+};
+
+static void play_write(struct player *player, char how, uint32_t key)
+{
+    struct replicas *replicas = player->replicas;
+    struct replicas_row *made = replicas_request(replicas, player->region,
+                                                 how == 'D'   ? OP_DELETE_ITEM
+                                                 : how == 'C' ? OP_GET_ITEM
+                                                              : OP_PUT_ITEM,
+                                                 key,
+                                                 how == 'U'   ? JOURNAL_UNTOLD
+                                                 : how == '?' ? JOURNAL_UNKNOWN
+                                                 : how == 'F' ? JOURNAL_NOT_DONE
+                                                              : JOURNAL_DONE);
+    const struct journal_id ids[] = {{.id.at = {player->id}}, {.id.at = {'z'}}};
+    made->row.ids = (struct journal_ids){arena_copy(&replicas->evidence.arena, ids, sizeof(ids)),
+                                         .count = player->shares ? 2 : 1};
+    player->shares = false;
+    if (how == 'R')
+        made->row.digest = made[-1].row.digest;
+    if (how == 'C') {
+        made->row.kind = OP_PUT_ITEM;
+        made->tail.head.error = API_CONDITION_FAILED;
+    }
+}
+
+static void play_word(struct player *player, char word)
+{
+    struct replicas *replicas = player->replicas;
+    struct operation_log *log = &replicas->evidence.operations;
+    replicas->now_ns += word == '_' ? 1000000000 : 1000;
+    if (word >= 'a' && word <= 'z') {
+        player->id = (uint8_t)word;
+        player->start_ns = replicas->now_ns;
+    } else if (word == '.' || word == '!') {
+        check(operation_log_add(
+            log, operation_make(word == '.' ? OPERATION_OK : OPERATION_FAILED, player->start_ns,
+                                replicas->now_ns,
+                                operation_texts_add(&log->names, bytes_literal("order")))));
+        operation_log_set_id(log, (struct operation_id){{player->id}});
+    } else if (word == '[') {
+        *(player->outage = evidence_fault(&replicas->evidence)) =
+            (struct evidence_fault){"outage",
+                                    VERB_API_ERROR,
+                                    "us-east-1",
+                                    .regions = 1,
+                                    .from_ns = replicas->now_ns,
+                                    .effective = true};
+    } else if (word == ']') {
+        player->outage->to_ns = replicas->now_ns;
+    } else if (word == '>') {
+        for (uint8_t to = 1; to < REPLICAS_REGIONS; to++)
+            replicas_ship(replicas, 0, to, REPLICAS_WRITES_MAX);
+    } else if (word == '#') {
+        replicas_wipe(replicas, 0);
+    }
+    player->region ^= word == '~';
+    player->shares |= word == '+';
+}
+
+static struct replicas *play(const char *script)
+{
+    struct player player = {.replicas = replicas_new(TABLE_EVENTUAL, "")};
+    struct evidence *evidence = &player.replicas->evidence;
+    for (const char *at = script; *at != 0; at++)
+        if (strchr("PDU?FCR", *at) == NULL)
+            play_word(&player, *at);
+        else
+            play_write(&player, at[0], (uint32_t)(at[1] - '0'));
+    evidence->ids_since_ns = 1;
+    evidence->operations.source = OPERATIONS_OF_PROGRAM;
+    evidence->operations.stopped_ns = player.replicas->now_ns;
+    replicas_settle(player.replicas);
+    return player.replicas;
+}
+
+/* `expected` is a list such as "f dropped 1, g perhaps lost 2", with the numbers of items. */
+static void assert_affected(struct replicas *replicas, const char *expected)
+{
+    struct buf found cleanup(buf_deinit) = {0};
+    replicas_judge(replicas);
+    const struct affected *all = &replicas->outcome.affected;
+    for (const struct affected_operation *at = all->at; at != NULL && at < all->at + all->count;
+         at++)
+        buf_printf(&found, "%s%c %s%s %u", found.len > 0 ? ", " : "",
+                   replicas->evidence.operations.ids[at->row].at[0], at->doubtful ? "perhaps " : "",
+                   affected_harms[at->harm], at->write_count);
+    assert_string_equal(buf_text(&found), expected);
+    assert_int_equal(replicas->outcome.exit == OUTCOME_WRONG, all->counts[HARM_DROPPED][false] > 0);
+    replicas_free(replicas);
+}
+
+static void a_success_without_a_write_is_dropped(void **state)
+{
+    (void)state;
+    assert_affected(play(CALM "[ fF1. g. hF1! ] iP0."), "f dropped 1, g dropped 0");
+    assert_affected(play(CALM "[ fU1. g?2. hF3P3. ] iP0."), "");
+    assert_affected(play(CALM "[ f. ] gP0. fP1"), "");
+}
+
+static void a_name_must_store_before_the_outage(void **state)
+{
+    (void)state;
+    assert_affected(play("aP0. bP0. cP0. dP0. eP0! [ fF1. ] gP0."), "");
+    assert_affected(play("z. " CALM "[ fF1. ] gP0."), "");
+    struct replicas *late = play("z. " CALM "[ fF1. ] gP0.");
+    late->evidence.ids_since_ns = late->evidence.operations.rows[1].start_ns;
+    assert_affected(late, "f dropped 1");
+}
+
+static void a_drop_is_only_a_warning_without_proof(void **state)
+{
+    (void)state;
+    assert_affected(play(CALM "[ f. gP0. ] h."), "f perhaps dropped 0");
+    assert_affected(play(CALM "[ fC0. ] gP0."), "f perhaps dropped 1");
+    assert_affected(play(CALM "[ ] f. gP0. hF1."), "f perhaps dropped 0, h perhaps dropped 1");
+    struct replicas *cut = play(CALM "[ f. ] gP0.");
+    cut->rows[0].row.ids.cut = true;
+    assert_affected(cut, "f perhaps dropped 0");
+    struct replicas *direct = play(CALM "[ f. ] gP0.");
+    direct->evidence.direct_writes = 1;
+    assert_affected(direct, "f perhaps dropped 0");
+    struct replicas *gap = play(CALM "[ f. ] gP0.");
+    gap->lacks_rows = true;
+    assert_affected(gap, "");
+}
+
+static void a_worker_may_write_later(void **state)
+{
+    (void)state;
+    assert_affected(play("a._P0 " CALM "___ f. [ g. ] ___ hP0. i."),
+                    "g dropped 0, f perhaps dropped 0");
+}
+
+static void more_items_than_usual_are_a_duplicate(void **state)
+{
+    (void)state;
+    assert_affected(play(CALM "[ fU1P2. gU3P3. ]"), "f duplicated 2");
+    assert_affected(play(CALM "[ fU1P2D1. gP3+P0. hF1P2. iU1P2! ]"), "");
+    assert_affected(play("yP0P1. " CALM "[ fU1P2P3. ]"), "");
+}
+
+static void a_success_loses_its_missing_writes(void **state)
+{
+    (void)state;
+    assert_affected(play("aP0. > bP1P2. cP3! #"), "b lost 2");
+    assert_affected(play("zP3. > aU0C0. bU1. #"), "a lost 1, b lost 1");
+    assert_affected(play("aP0. ~ bP0."), "a overwritten 1");
+    assert_affected(play("aP0 > P0. #"), "a lost 1");
+}
+
+static void another_write_may_keep_its_data(void **state)
+{
+    (void)state;
+    assert_affected(play("aP0 # ~ P0."), "");
+    assert_affected(play("aP0 > R0. #"), "");
+    assert_affected(play("aP0 > U0. #"), "");
+    assert_affected(play("zP0. > a+P0. #"), "a lost 1");
+    assert_affected(play("zP0. a+P0. #"), "z lost 1, a lost 1");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_success_without_a_write_is_dropped),
+        cmocka_unit_test(a_name_must_store_before_the_outage),
+        cmocka_unit_test(a_drop_is_only_a_warning_without_proof),
+        cmocka_unit_test(a_worker_may_write_later),
+        cmocka_unit_test(more_items_than_usual_are_a_duplicate),
+        cmocka_unit_test(a_success_loses_its_missing_writes),
+        cmocka_unit_test(another_write_may_keep_its_data),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -88,8 +88,9 @@ static void add_affected(const json_t *rows, json_t **remarks)
     json_each(row, rows) {
         struct buf text cleanup(buf_deinit) = {0};
         json_each_member(harm, count, json_object_get(row, "affected"))
-            buf_printf(&text, "%s%s %s", text.len > 0 ? ", " : "",
-                       text_count((uint64_t)json_integer_value(count)).text, harm);
+            buf_printf(&text, "%s%s %s %s", text.len > 0 ? ", " : "",
+                       text_count((uint64_t)json_integer_value(count)).text,
+                       json_integer_value(count) == 1 ? "was" : "were", harm);
         if (text.len == 0)
             continue;
         char *line cleanup(text_release) =

@@ -2499,6 +2499,10 @@ components:
         trace:
           type: string
           description: The trace id of its request's `traceparent` or `X-Amzn-Trace-Id`, if it had one, as 32 hex digits.
+        operation_ids:
+          type: array
+          items: {type: string}
+          description: In a run, the ids of users' operations that the write holds, if it holds any.
         item:
           $ref: "#/components/schemas/Item"
           description: The item that it wrote, if a Region or the ledger still has it. The items of one answer have at
@@ -3974,6 +3978,11 @@ components:
         write_p99: {type: [number, "null"], description: Its 99th percentile. Only `compare` has these two.}
         assumed: {type: string, description: The round trips and the lag.}
         estimated: {type: boolean, description: "Whether the failover time is estimated from writes, for lack of operations."}
+        affected:
+          type: object
+          additionalProperties: {type: integer}
+          description: "The operations that succeeded, but were certainly `dropped`, `lost`, `overwritten`, `stranded` or
+            `duplicated`: a count for each harm that occurred."
         began: {type: boolean, description: Whether the run got as far as its outage.}
         exit_code: {type: integer, description: The run's exit code.}
         conclusion: {type: string, description: "The run's Result, or `warning` for a pass with a warning."}

@@ -35,5 +35,8 @@ void sources_advise_project(struct table_plans *plans, const char *folder, struc
             return;
         }
     }
+    json_each(path, paths)
+        if (fnmatch("*/manifest.json", json_string_value(path), 0) == 0)
+            return; /* the CDK's stages are searched */
     buf_printf(error, "%s: subfolders are not searched, so name the file or its folder\n", folder);
 }

@@ -323,7 +323,7 @@ NOTE(OPERATIONS_UNSTORED, CAVEAT, "Affected", "{count} operation[|s] succeeded w
      "although each one before the outage had a write.",
      "Unless there was nothing to store, as when stock has run out, look for dropped writes.")
 NOTE(OPERATIONS_DUPLICATED, CAVEAT, "Affected", "{count} operation[|s] wrote more items than each "
-     "one before the outage, so [it|they] may have happened twice.",
+     "one before the outage, which looks like a duplicate.",
      "Retry with the same key, because a write that got an error may have taken effect.")
 NOTE(AFFECTED_OPERATION, FIGURE, "Affected",
      "{name} {id} at {at}:< perhaps{-doubtful}> {harm}<, {items}>")

@@ -148,9 +148,9 @@ def work_queue():
 
 
 def stock(order):
-    """It has a dozen to sell in all Regions together, and then tells each user that they are sold out."""
+    """It has $STOCK to sell in all Regions together, and then tells each user that they are sold out."""
     note("asked", order)
-    if order in Path("asked").read_text().split()[:12]:
+    if order in Path("asked").read_text().split()[:int(os.environ["STOCK"])]:
         put(order, TRIES)
 
 
@@ -242,6 +242,6 @@ if __name__ == "__main__":
     if sys.argv[1] == "load":
         sys.path.insert(0, str(Path(__file__).parents[3] / "chaos/clients/python"))
         import tidemark
-        sys.exit(tidemark.load({name: STYLES[name] for name in sys.argv[2:]}, rate=20 * len(sys.argv[2:])))
+        sys.exit(tidemark.load({name: STYLES[name] for name in sys.argv[2:]}, rate=15 * len(sys.argv[2:])))
     ThreadingHTTPServer.request_queue_size = 128
     ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Service).serve_forever()

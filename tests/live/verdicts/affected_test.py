@@ -150,8 +150,10 @@ def correct_shop(folder, seed):
     draw = random.Random(seed)
     outage = OUTAGES[seed % len(OUTAGES)]
     loads = outage in ("errors", "hang", "slow") and draw.random() < 0.4
-    run = Run(folder, outage, CORRECT, f"--seed={seed}", f"--before={draw.choice([700, 3000, 3200, 3500])}ms",
-              "--after=3s", loads=loads, lag_ms=draw.randrange(0, 600))
+    before_ms = draw.choice([700, 3000, 3200, 3500])
+    stock = 15 * before_ms // 1000 + draw.randrange(-5, 30)  # it mostly runs out in the outage
+    run = Run(folder, outage, CORRECT, f"--seed={seed}", f"--before={before_ms}ms", "--after=3s",
+              f"--env=STOCK={stock}", loads=loads, lag_ms=draw.randrange(0, 600))
     expect.assertEqual(run.named("dropped") | run.named("duplicated") | run.named("overwritten"), set())
     expect.assertEqual({name for name in map(run.confirmed.get, run.named("dropped", doubtful=True))
                         if "stock" not in name}, set())
@@ -167,7 +169,7 @@ def play(script, *arguments):
     try:
         counts = script(folder, *arguments)
     except Exception as error:
-        error.add_note(f"The run's files are in {folder}")
+        error.add_note(f"The run is kept in {folder}")
         raise
     shutil.rmtree(folder)
     return counts or {}

@@ -59,8 +59,10 @@ NOTE(TORN, REMARK, "",
 NOTE(GRANTED_TWICE, REMARK, "", "Optimistic locking did not protect {count} item[|s]: two "
      "conflicting conditional writes both succeeded.")
 NOTE(OPERATIONS_DROPPED, REMARK, "", "{count} operation[|s] succeeded for [its user|their users], "
-     "but stored nothing.", "Fail an operation when its write fails, or retry the write until it succeeds.")
-NOTE(OPERATIONS_LOST, REMARK, "", "{count} operation[|s] succeeded, and then lost [its|their] writes.")
+     "but stored nothing.",
+     "Fail an operation when its write fails, or retry the write until it succeeds.")
+NOTE(OPERATIONS_LOST, REMARK, "",
+     "{count} operation[|s] succeeded, and then lost [its|their] writes.")
 NOTE(OPERATIONS_OVERWRITTEN, REMARK, "",
      "{count} operation[|s] succeeded, and then had [its|their] writes overwritten.")
 NOTE(OPERATIONS_STRANDED, REMARK, "", "{count} operation[|s] succeeded, but [its|their] writes "
@@ -328,8 +330,8 @@ NOTE(OPERATIONS_DUPLICATED, CAVEAT, "Affected", "{count} operation[|s] wrote mor
 NOTE(AFFECTED_OPERATION, FIGURE, "Affected",
      "{name} {id} at {at}:< perhaps{-doubtful}> {harm}<, {items}>")
 NOTE(MORE_AFFECTED, FIGURE, "Affected", "and {count} more in {file}")
-NOTE(WRITES_UNOWNED, FIGURE, "Affected",
-     "{count} missing write[ holds|s hold] no operation's id, so [its user is|their users are] not known.")
+NOTE(WRITES_UNOWNED, FIGURE, "Affected", "{count} missing write[ holds|s hold] no operation's id, "
+     "so [its user is|their users are] not known.")
 NOTE(IDS_CUT, CAVEAT, "Affected", "A write held more than {limit} ids of operations, so further "
      "operations may be affected.")
 NOTE(OPERATIONS_CHECKED, FIGURE, "Operations",

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A drill from a project's tidemark.yaml: its keys and mistakes, the set-up, variables, a fixed port and --replicate."""
+"""A drill from a project's tidemark.yaml: keys and mistakes, the set-up, variables, a fixed port and --replicate."""
 
 import json
 import re
@@ -143,7 +143,8 @@ drill:
         self.refused("bad_usage", "tidemark.yaml")
         self.save(TOP, "tidemark.yml")
         self.refused("bad_usage", "tidemark.yml")
-        for subject, text in (("`drill`", "rto: 1s\ndrill: {requests: GET /}"), ("'drill'", "drills: {requests: GET /}"),
+        for subject, text in (("`drill`", "rto: 1s\ndrill: {requests: GET /}"),
+                              ("'drill'", "drills: {requests: GET /}"),
                               ("single quotes", 'drill:\n  requests:\n    - POST / {"a": "b"}')):
             self.save(TOP + text)
             self.refused("bad_setting", subject)

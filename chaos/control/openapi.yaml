@@ -3983,6 +3983,10 @@ components:
           additionalProperties: {type: integer}
           description: "The operations that succeeded, but were certainly `dropped`, `lost`, `overwritten`, `stranded` or
             `duplicated`: a count for each harm that occurred."
+        perhaps_affected:
+          type: object
+          additionalProperties: {type: integer}
+          description: The same for the operations whose harm is in doubt.
         began: {type: boolean, description: Whether the run got as far as its outage.}
         exit_code: {type: integer, description: The run's exit code.}
         conclusion: {type: string, description: "The run's Result, or `warning` for a pass with a warning."}

@@ -321,14 +321,15 @@ static json_t *warnings_of(const struct outcome *outcome, const struct row_outag
     return warnings;
 }
 
-/* Counts the operations of each harm that is certain. NULL: no operation was affected. */
-static json_t *affected_of(const struct outcome *outcome)
+/* Counts the operations of each harm that is certain, or else doubtful. NULL: none was affected.
+ */
+static json_t *affected_of(const struct outcome *outcome, bool doubtful)
 {
     json_t *counts = outcome->affected.count > 0 ? json_object() : NULL;
     for (size_t harm = 0; harm < HARM_COUNT; harm++)
-        if (outcome->affected.counts[harm][false] > 0)
+        if (outcome->affected.counts[harm][doubtful] > 0)
             json_object_set_new(counts, affected_harms[harm],
-                                json_integer(outcome->affected.counts[harm][false]));
+                                json_integer(outcome->affected.counts[harm][doubtful]));
     return counts;
 }
 
@@ -358,7 +359,8 @@ static void add_verdict(const struct outcome *outcome, const struct row_outage *
     json_object_set_new(row, "began", json_boolean(evidence->fault_count > 0));
     json_object_set_new(row, "warnings", warnings_of(outcome, outage));
     json_object_set_new(row, "setup", row_setup(outcome, folder));
-    json_object_set_new(row, "affected", affected_of(outcome));
+    json_object_set_new(row, "affected", affected_of(outcome, false));
+    json_object_set_new(row, "perhaps_affected", affected_of(outcome, true));
     set_result(row, outcome->exit);
     if (outcome->exit == OUTCOME_PASS)
         return;

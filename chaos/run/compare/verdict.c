@@ -83,14 +83,20 @@ static void add_setup(json_t *comparison)
     }
 }
 
+static void append_counts(json_t *counts, const char *adverb, struct buf *to)
+{
+    json_each_member(harm, count, counts)
+        buf_printf(to, "%s%s %s %s%s", to->len > 0 ? ", " : "",
+                   text_count((uint64_t)json_integer_value(count)).text,
+                   json_integer_value(count) == 1 ? "was" : "were", adverb, harm);
+}
+
 static void add_affected(const json_t *rows, json_t **remarks)
 {
     json_each(row, rows) {
         struct buf text cleanup(buf_deinit) = {0};
-        json_each_member(harm, count, json_object_get(row, "affected"))
-            buf_printf(&text, "%s%s %s %s", text.len > 0 ? ", " : "",
-                       text_count((uint64_t)json_integer_value(count)).text,
-                       json_integer_value(count) == 1 ? "was" : "were", harm);
+        append_counts(json_object_get(row, "affected"), "", &text);
+        append_counts(json_object_get(row, "perhaps_affected"), "perhaps ", &text);
         if (text.len == 0)
             continue;
         char *line cleanup(text_release) =

@@ -8,12 +8,16 @@
 #include "chaos/verdict/judge/measure.h"
 #include "conflict/base/array.h"
 
+/* A write that begins later than this after its success is a worker's. */
+#define WORKER_LAG_NS UINT64_C(100000000)
+
 #define WORD(name, text) text,
 const char *const affected_harms[] = {HARMS(WORD)};
 
 struct habit {        /* of one name */
     uint64_t lag_ns;  /* the longest time from a success to its first write, before the outage */
     uint64_t last_ns; /* the start of its last success with a write */
+    uint64_t tables;  /* in which its successes before the outage have written items */
     uint32_t successes, items;
     bool skips;  /* one of those successes had no write */
     bool varies; /* they wrote different numbers of items, or may have */
@@ -80,13 +84,9 @@ static void learn_habits(struct study *study)
         habit->skips |= trace->stored_ns == 0;
         habit->varies |= trace->uncounted || (habit->successes > 0 && trace->items != habit->items);
         habit->items = trace->items;
+        habit->tables |= trace->tables;
         habit->successes++;
     }
-}
-
-static bool stores(const struct habit *habit)
-{
-    return habit->successes >= AFFECTED_STORES_MIN && !habit->skips;
 }
 
 /* ---- Later successes ---- */
@@ -105,36 +105,58 @@ static uint64_t find_fault_end(const struct study *study, const struct operation
     return end_ns != UINT64_MAX ? end_ns : 0;
 }
 
-/* Ignores a success at the run's end whose write was not even tried, as a worker may still owe it.
- */
-static void judge_unstored(struct study *study, const struct operation *row,
-                           const struct affected_trace *trace)
+/* Whether a fault may have kept the operation's requests from the front door. */
+static bool may_have_been_cut_off(const struct evidence *evidence, const struct operation *row)
 {
-    const struct outcome *outcome = study->outcome;
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if (measure_stops_region(fault) && !scenario_verb_has(fault->verb, VERB_OF_API) &&
+            fault->from_ns <= row->end_ns && (fault->to_ns == 0 || fault->to_ns > row->start_ns))
+            return true;
+    }
+    return false;
+}
+
+/* Whether a success that has stored nothing cannot have been right. */
+static bool is_drop_certain(const struct study *study, const struct operation *row,
+                            const struct affected_trace *trace)
+{
+    const struct evidence *evidence = study->outcome->evidence;
     const struct habit *habit = &study->habits[row->name];
     const uint64_t fault_end_ns = find_fault_end(study, row);
-    const bool may_hide = outcome->versions->ids_cut || outcome->evidence->direct_writes > 0;
-    if (fault_end_ns == 0 && !trace->failed && habit->last_ns < row->start_ns + 2 * habit->lag_ns)
-        return;
-    (void)affected_trace(&study->tracer, row);
-    affected_add(&study->tracer, row, HARM_DROPPED,
-                 fault_end_ns == 0 || habit->last_ns < fault_end_ns || trace->refused || may_hide);
+    return habit->successes >= AFFECTED_STORES_MIN && habit->lag_ns <= WORKER_LAG_NS &&
+           fault_end_ns != 0 && habit->last_ns >= fault_end_ns && !trace->refused &&
+           !trace->unsure && (trace->failed || may_have_been_cut_off(evidence, row)) &&
+           !evidence->versions->ids_cut && evidence->direct_writes == 0;
+}
+
+static void judge_success(struct study *study, const struct operation *row)
+{
+    const struct habit *habit = &study->habits[row->name];
+    const struct affected_trace trace = affected_trace(&study->tracer, row, habit->tables);
+    const bool has_count = habit->successes >= AFFECTED_STORES_MIN && !habit->varies;
+    if (trace.stored_ns == 0) {
+        /* Ignore the run's last ones, because a worker may still owe their writes. */
+        if (trace.failed || habit->last_ns >= row->start_ns + 2 * habit->lag_ns ||
+            find_fault_end(study, row) != 0)
+            affected_add(&study->tracer, HARM_DROPPED, !is_drop_certain(study, row, &trace));
+    } else if (has_count && trace.items > habit->items) {
+        affected_add(&study->tracer, HARM_DUPLICATED, false);
+    } else if (!trace.uncounted && habit->tables != 0 &&
+               trace.items < (has_count ? habit->items : 1) && find_fault_end(study, row) != 0) {
+        affected_add(&study->tracer, HARM_DROPPED, true);
+    }
 }
 
 static void judge_successes(struct study *study)
 {
     operations_each(row, study->log) {
-        const struct affected_trace *trace = &study->traces[row - study->log->rows];
         const struct habit *habit = &study->habits[row->name];
-        if (!is_watched(study, row) || !stores(habit))
+        if (!is_watched(study, row) || habit->successes == 0 || habit->skips)
             continue;
-        study->outcome->affected.checked++;
-        if (trace->stored_ns == 0) {
-            judge_unstored(study, row, trace);
-        } else if (!habit->varies && trace->items > habit->items && habit->items > 0) {
-            (void)affected_trace(&study->tracer, row);
-            affected_add(&study->tracer, row, HARM_DUPLICATED, false);
-        }
+        study->outcome->affected.checked += habit->successes >= AFFECTED_STORES_MIN;
+        if (!is_before_outage(study, row))
+            judge_success(study, row);
     }
 }
 
@@ -198,8 +220,8 @@ bool affected_judge(struct outcome *outcome, struct verdict *ret)
         if (!is_success(log, row))
             continue;
         outcome->affected.successes++;
-        study.traces[row - log->rows] = affected_trace(&study.tracer, row);
-        affected_add_losses(&study.tracer, row);
+        study.traces[row - log->rows] = affected_trace(&study.tracer, row, AFFECTED_ALL_TABLES);
+        affected_add_losses(&study.tracer);
     }
     if (!outcome->evidence->tally.has_gap && study.outage_ns != UINT64_MAX) {
         learn_habits(&study);

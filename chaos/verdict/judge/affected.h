@@ -53,26 +53,35 @@ struct affected_tracer {
     struct outcome *outcome;
     const struct versions_claim **claims; /* by id */
     struct write_fate *fates;             /* by index in the history */
-    struct own_write *writes;             /* of the last operation, by item and start */
+    bool *made;                           /* likewise: the write has made a version */
+    const struct operation *row;          /* the last operation that was traced */
+    uint64_t tables;                      /* in which its items count */
+    struct own_write *writes;             /* its writes, by item and start */
     uint32_t write_count, write_cap;
 };
 
+/* Sets of tables are bits, by the tables' numbers modulo 64. */
+#define AFFECTED_ALL_TABLES UINT64_MAX
+
 struct affected_trace {
-    uint64_t stored_ns; /* the start of its first write that took effect or may have; 0: none did */
-    uint32_t items;     /* that it has put or updated for itself alone, and not deleted again */
+    uint64_t stored_ns; /* the start of its first write that has stored something; 0: none has */
+    uint64_t tables;    /* of `items` */
+    uint32_t items;     /* that it has put or updated for itself alone */
     bool uncounted;     /* it may have written further items */
+    bool unsure;        /* nobody knows whether some write of it took effect */
     bool failed;        /* a write of it has failed, and not by its condition */
     bool refused;       /* one has failed its condition */
 };
 
 void affected_tracer_init(struct affected_tracer *tracer);
 void affected_tracer_deinit(struct affected_tracer *tracer);
-/* Looks up the writes of an operation that has an id. The next two functions are about these. */
-struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row);
+/* Looks up the writes of an operation that has an id, and counts its items in these tables. The
+ * next two functions are about that operation. */
+struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row,
+                                     uint64_t tables);
 /* Adds the operation once for each way in which its writes went missing. */
-void affected_add_losses(struct affected_tracer *tracer, const struct operation *row);
-/* Adds it with the items that it has tried to write, or if it is duplicated, has written. */
-void affected_add(struct affected_tracer *tracer, const struct operation *row, enum harm harm,
-                  bool doubtful);
+void affected_add_losses(struct affected_tracer *tracer);
+/* Adds it with the items that it has counted if it is duplicated, or else has failed to write. */
+void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful);
 
 #endif

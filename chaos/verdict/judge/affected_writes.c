@@ -58,6 +58,10 @@ void affected_tracer_init(struct affected_tracer *tracer)
         tracer->claims[i] = &versions->claims[i];
     qsort(tracer->claims, versions->claim_count, sizeof(*tracer->claims), by_id);
     tracer->fates = xcalloc((size_t)outcome->history.count + 1, sizeof(*tracer->fates));
+    tracer->made = xcalloc((size_t)outcome->history.count + 1, sizeof(*tracer->made));
+    for (uint32_t i = 1; i < versions->count; i++)
+        if (versions->at[i].maker != VERSIONS_NO_OP)
+            tracer->made[versions->at[i].maker] = true;
     for (uint32_t i = 1; outcome->delays != NULL && i < versions->count; i++)
         if (outcome->delays[i] != DELAY_NONE)
             set_fate(tracer, versions->at[i].acked, i,
@@ -73,6 +77,7 @@ void affected_tracer_deinit(struct affected_tracer *tracer)
 {
     free(tracer->claims);
     free(tracer->fates);
+    free(tracer->made);
     free(tracer->writes);
 }
 
@@ -124,6 +129,11 @@ static bool list_writes(struct affected_tracer *tracer, const struct operation_i
     return has_unjudged;
 }
 
+static uint32_t index_of(const struct affected_tracer *tracer, const struct own_write *write)
+{
+    return (uint32_t)(write->op - tracer->outcome->history.ops);
+}
+
 /* Returns where the writes end that have the same item as the one at `first`. */
 static uint32_t end_of_item(const struct affected_tracer *tracer, uint32_t first)
 {
@@ -133,48 +143,83 @@ static uint32_t end_of_item(const struct affected_tracer *tracer, uint32_t first
     return end;
 }
 
-/* Whether the operation has written this item for itself alone, and has not deleted it again. */
-static bool leaves_item(const struct affected_tracer *tracer, uint32_t first, uint32_t end)
+/* What an operation has done to one item. The greatest of its writes decides. */
+enum item_state { ITEM_UNWRITTEN, ITEM_UNSURE, ITEM_TOUCHED, ITEM_OWN, ITEM_TEMPORARY };
+
+/* A put without an answer has had no effect if its item is absent, and nothing has deleted it. */
+static enum item_state state_of_write(const struct affected_tracer *tracer,
+                                      const struct own_write *write)
 {
-    bool leaves = false;
-    for (const struct own_write *write = &tracer->writes[first]; write < &tracer->writes[end];
-         write++)
-        if (write->op->kind == HISTORY_DELETE && write->op->outcome != HISTORY_FAILED)
-            leaves = false;
-        else if (write->op->written != 0 && !write->claim->shared)
-            leaves = true;
-    return leaves;
+    const struct versions *versions = tracer->outcome->versions;
+    const struct history_op *op = write->op;
+    if (tracer->made[index_of(tracer, write)])
+        return write->claim->shared || op->kind == HISTORY_DELETE ? ITEM_TOUCHED : ITEM_OWN;
+    if (op->outcome != HISTORY_INFO)
+        return op->outcome == HISTORY_OK ? ITEM_TOUCHED : ITEM_UNWRITTEN;
+    if (op->key == HISTORY_KEY_NONE || op->kind == HISTORY_DELETE)
+        return ITEM_UNSURE;
+    const struct versions_item *item = &versions->items[op->key];
+    return item->read && item->last == 0 && item->deleted_ns == 0 &&
+                   !versions_may_vanish(versions, item)
+               ? ITEM_UNWRITTEN
+               : ITEM_UNSURE;
 }
 
-struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row)
+/* An item such as a lock is temporary: before its end, the operation tries to delete it again. */
+static enum item_state state_of_item(const struct affected_tracer *tracer, uint32_t first,
+                                     uint32_t end)
+{
+    const struct history_op *last = tracer->writes[end - 1].op;
+    enum item_state state = ITEM_UNWRITTEN;
+    if (last->kind == HISTORY_DELETE && tracer->writes[first].op->kind != HISTORY_DELETE &&
+        last->key != HISTORY_KEY_NONE && last->invoke_ns <= tracer->row->end_ns)
+        return ITEM_TEMPORARY;
+    for (uint32_t i = first; i < end; i++) {
+        const enum item_state own = state_of_write(tracer, &tracer->writes[i]);
+        state = own > state ? own : state;
+    }
+    return state;
+}
+
+static uint64_t table_of(const struct affected_tracer *tracer, uint32_t write)
+{
+    return UINT64_C(1) << tracer->writes[write].op->table % 64;
+}
+
+static void trace_item(const struct affected_tracer *tracer, uint32_t first, uint32_t end,
+                       struct affected_trace *trace)
+{
+    const enum item_state state = state_of_item(tracer, first, end);
+    for (uint32_t i = first; i < end; i++) {
+        const struct history_op *op = tracer->writes[i].op;
+        trace->refused |= op->reason == HISTORY_REASON_CONDITION;
+        trace->failed |= !history_answered(op);
+        if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&
+            (trace->stored_ns == 0 || op->invoke_ns < trace->stored_ns))
+            trace->stored_ns = op->invoke_ns;
+    }
+    trace->unsure |= state == ITEM_UNSURE;
+    trace->uncounted |= state == ITEM_UNSURE || state == ITEM_TOUCHED;
+    if (state == ITEM_OWN && (table_of(tracer, first) & tracer->tables) != 0) {
+        trace->items++;
+        trace->tables |= table_of(tracer, first);
+    }
+}
+
+struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row,
+                                     uint64_t tables)
 {
     struct affected_trace trace = {0};
-    uint64_t first_ns = UINT64_MAX;
-    trace.uncounted =
-        list_writes(tracer, operation_log_id(&tracer->outcome->evidence->operations, row));
-    if (trace.uncounted)
-        first_ns = row->end_ns;
-    for (uint32_t i = 0; i < tracer->write_count; i++) {
-        const struct history_op *op = tracer->writes[i].op;
-        if (op->outcome != HISTORY_FAILED)
-            numbers_lower(&first_ns, op->invoke_ns);
-        trace.refused |= op->reason == HISTORY_REASON_CONDITION;
-        trace.failed |= op->outcome == HISTORY_FAILED && op->reason != HISTORY_REASON_CONDITION;
-        trace.uncounted |=
-            op->outcome != HISTORY_FAILED && (op->written == 0 || tracer->writes[i].claim->shared);
-    }
+    tracer->row = row;
+    tracer->tables = tables;
+    if (list_writes(tracer, operation_log_id(&tracer->outcome->evidence->operations, row)))
+        trace = (struct affected_trace){row->end_ns, .uncounted = true};
     for (uint32_t first = 0, end; first < tracer->write_count; first = end)
-        trace.items += leaves_item(tracer, first, end = end_of_item(tracer, first));
-    trace.stored_ns = first_ns != UINT64_MAX ? first_ns : 0;
+        trace_item(tracer, first, end = end_of_item(tracer, first), &trace);
     return trace;
 }
 
 /* ---- Harm ---- */
-
-static uint32_t index_of(const struct affected_tracer *tracer, const struct own_write *write)
-{
-    return (uint32_t)(write->op - tracer->outcome->history.ops);
-}
 
 /* Doubts a write that shares its request with other users' writes, unless those are missing too,
  * because the ids do not tell whose item it is. */
@@ -192,19 +237,18 @@ static struct write_fate fate_of(const struct affected_tracer *tracer,
 /* Whether a missing write takes nothing from the operation that an earlier write has not stored:
  * it repeats that write, was never acknowledged, or is a later user's, who has written the id back
  * with the rest of the item. */
-static bool adds_nothing(const struct affected_tracer *tracer, const struct operation *row,
-                         const struct own_write *write, const struct own_write *earlier)
+static bool adds_nothing(const struct affected_tracer *tracer, const struct own_write *write,
+                         const struct own_write *earlier)
 {
     const struct history_op *a = write->op, *b = earlier->op;
     return (a->part != 0 ? a->part == b->part : a->digest == b->digest) ||
            tracer->fates[index_of(tracer, write)].unacknowledged ||
-           (write->claim->shared && a->invoke_ns > row->end_ns);
+           (write->claim->shared && a->invoke_ns > tracer->row->end_ns);
 }
 
 /* Finds the write that decides what became of the operation's data in one item. That is the last
  * one that took effect, unless it is missing and adds nothing to one that is kept. */
-static const struct own_write *find_deciding(const struct affected_tracer *tracer,
-                                             const struct operation *row, uint32_t first,
+static const struct own_write *find_deciding(const struct affected_tracer *tracer, uint32_t first,
                                              uint32_t end)
 {
     const struct own_write *deciding = NULL;
@@ -212,8 +256,8 @@ static const struct own_write *find_deciding(const struct affected_tracer *trace
     for (const struct own_write *write = &tracer->writes[first]; write < &tracer->writes[end];
          write++) {
         const uint8_t harm = tracer->fates[index_of(tracer, write)].harm;
-        if (harm == 0 ? write->op->written == 0
-                      : is_kept && adds_nothing(tracer, row, write, deciding))
+        if (harm == 0 ? !tracer->made[index_of(tracer, write)]
+                      : is_kept && adds_nothing(tracer, write, deciding))
             continue;
         deciding = write;
         is_kept = harm == 0 || harm == HARM_STRANDED;
@@ -221,8 +265,7 @@ static const struct own_write *find_deciding(const struct affected_tracer *trace
     return deciding;
 }
 
-static struct affected_operation *add_entry(struct affected_tracer *tracer,
-                                            const struct operation *row, enum harm harm,
+static struct affected_operation *add_entry(struct affected_tracer *tracer, enum harm harm,
                                             uint32_t **ret_writes)
 {
     struct outcome *outcome = tracer->outcome;
@@ -230,38 +273,40 @@ static struct affected_operation *add_entry(struct affected_tracer *tracer,
     struct affected_operation *entry = arena_add(&outcome->arena, all->at, all->count, all->cap);
     *ret_writes = arena_array(&outcome->arena, uint32_t, tracer->write_count + 1);
     *entry = (struct affected_operation){
-        *ret_writes, .row = (uint32_t)(row - outcome->evidence->operations.rows),
+        *ret_writes, .row = (uint32_t)(tracer->row - outcome->evidence->operations.rows),
         .harm = (uint8_t)harm, .doubtful = true};
     return entry;
 }
 
-void affected_add_losses(struct affected_tracer *tracer, const struct operation *row)
+void affected_add_losses(struct affected_tracer *tracer)
 {
     for (enum harm harm = HARM_LOST; harm <= HARM_STRANDED; harm++) {
         struct affected_operation *entry = NULL;
         uint32_t *writes = NULL;
         for (uint32_t first = 0, end; first < tracer->write_count; first = end) {
             const struct own_write *write =
-                find_deciding(tracer, row, first, end = end_of_item(tracer, first));
-            if (write == NULL || fate_of(tracer, write).harm != harm)
+                find_deciding(tracer, first, end = end_of_item(tracer, first));
+            if (write == NULL || fate_of(tracer, write).harm != harm ||
+                state_of_item(tracer, first, end) == ITEM_TEMPORARY)
                 continue;
-            entry = entry != NULL ? entry : add_entry(tracer, row, harm, &writes);
+            entry = entry != NULL ? entry : add_entry(tracer, harm, &writes);
             entry->doubtful &= fate_of(tracer, write).doubtful;
             writes[entry->write_count++] = index_of(tracer, write);
         }
     }
 }
 
-void affected_add(struct affected_tracer *tracer, const struct operation *row, enum harm harm,
-                  bool doubtful)
+void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful)
 {
     uint32_t *writes;
-    struct affected_operation *entry = add_entry(tracer, row, harm, &writes);
+    struct affected_operation *entry = add_entry(tracer, harm, &writes);
     entry->doubtful = doubtful;
     for (uint32_t first = 0, end; first < tracer->write_count; first = end) {
-        end = end_of_item(tracer, first);
-        if (harm == HARM_DUPLICATED ? leaves_item(tracer, first, end)
-                                    : tracer->writes[first].item != HISTORY_KEY_NONE)
+        const enum item_state state =
+            state_of_item(tracer, first, end = end_of_item(tracer, first));
+        if (harm == HARM_DUPLICATED
+                ? state == ITEM_OWN && (table_of(tracer, first) & tracer->tables) != 0
+                : state <= ITEM_UNSURE && tracer->writes[first].item != HISTORY_KEY_NONE)
             writes[entry->write_count++] = index_of(tracer, &tracer->writes[first]);
     }
 }

@@ -321,9 +321,10 @@ NOTE(TORN_ITEMS, FIGURE, "Torn",
      "A transaction kept its write to {kept}, but not its write to {missing}.")
 NOTE(GRANTED_ITEM, FIGURE, "Twice",
      "{item}: conflicting writes passed their conditions in {regions}.")
-NOTE(OPERATIONS_UNSTORED, CAVEAT, "Affected", "{count} operation[|s] succeeded without a write, "
-     "although each one before the outage had a write.",
-     "Unless there was nothing to store, as when stock has run out, look for dropped writes.")
+NOTE(OPERATIONS_UNSTORED, CAVEAT, "Affected", "{count} operation[|s] succeeded, but may lack a "
+     "write that each one before the outage had.",
+     "Look for dropped writes, unless there was nothing to store. If a worker writes later, make "
+     "the run longer (--after).")
 NOTE(OPERATIONS_DUPLICATED, CAVEAT, "Affected", "{count} operation[|s] wrote more items than each "
      "one before the outage, which looks like a duplicate.",
      "Retry with the same key, because a write that got an error may have taken effect.")

@@ -158,6 +158,15 @@ def read(order):
     get(order)
 
 
+def audited(order):
+    """It notes each retry in another table."""
+    try:
+        put(order)
+    except Failed:
+        call("PutItem", TRIES, TableName="receipts", Item=item(order, event="retry"))
+        put(order, TRIES)
+
+
 lock = threading.Lock()
 
 
@@ -185,6 +194,19 @@ def sharing(order):
         note("swallowed", order)
 
 
+def locking(order):
+    put(f"lock of {order}", 20)
+    dropping(order)
+    call("DeleteItem", 20, TableName="orders", Key=item(f"lock of {order}"))
+
+
+def logging(order):
+    try:
+        put(order)
+    except Failed:
+        call("PutItem", 20, TableName="receipts", Item=item(order, error="not saved"))
+
+
 def charge(order):
     for _ in range(20):
         try:
@@ -195,7 +217,7 @@ def charge(order):
 
 
 STYLES = {style.__name__: style for style in (plain, idempotent, verified, transaction, batched, deferred, stock, read,
-                                              listed, dropping, sharing, charge)}
+                                              listed, audited, dropping, sharing, locking, logging, charge)}
 
 
 class Service(BaseHTTPRequestHandler):

@@ -24,7 +24,7 @@ from lib.styles_gates import table_file
 
 SHOP = [sys.executable, "-S", f"{PROGRAMS}/affected_program.py"]
 FILE = "affected-operations.ndjson"
-CORRECT = ["idempotent", "verified", "transaction", "batched", "deferred", "stock", "read"]
+CORRECT = ["idempotent", "verified", "transaction", "batched", "deferred", "stock", "read", "audited"]
 OUTAGES = ["errors", "hang", "errors", "dns", "crash", "errors", "slow", "destroyed", "isolated", "errors"]
 
 
@@ -114,7 +114,7 @@ def stranded_orders(folder):
 
 
 def dropped_orders(folder, outage):
-    run = Run(folder, outage, ["dropping", "plain"], READ_BACK, codes=[WRONG])
+    run = Run(folder, outage, ["dropping", "plain", "locking", "logging"], READ_BACK, codes=[WRONG])
     expect.assertEqual(run.named("dropped") | run.named("dropped", doubtful=True), run.noted("absent"))
     expect.assertGreater(len(run.named("dropped")), 2)
     expect.assertEqual(run.row()["affected"], {"dropped": len(run.named("dropped"))})

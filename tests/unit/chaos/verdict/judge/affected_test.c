@@ -18,10 +18,11 @@
  *     a to z      begins or resumes the operation with this id; + gives its next write id z too
  *     . !         it succeeds, or fails
  *     P0 D0       it puts or deletes the item 0
- *     U0 ?0 F0    that put takes effect with an error, has an unknown outcome, or fails
+ *     U0 F0       that put takes effect with an error, or fails
+ *     ?0 X0       it takes effect, or does not, and nobody is told
  *     C0          it fails its condition
  *     R0          it repeats the body of the last request
- *     [ ]         an outage begins, or ends
+ *     [ { ]       an outage begins in which clients are blocked, or get errors; or it ends
  *     >           Region 0 replicates
  *     ~           later requests go to the other of the Regions 0 and 1
  *     #           Region 0 loses its disk
@@ -42,14 +43,16 @@ static void play_write(struct player *player, char how, uint32_t key)
                                                  : how == 'C' ? OP_GET_ITEM
                                                               : OP_PUT_ITEM,
                                                  key,
-                                                 how == 'U'   ? JOURNAL_UNTOLD
-                                                 : how == '?' ? JOURNAL_UNKNOWN
-                                                 : how == 'F' ? JOURNAL_NOT_DONE
-                                                              : JOURNAL_DONE);
+                                                 how == 'U'                 ? JOURNAL_UNTOLD
+                                                 : how == '?'               ? JOURNAL_UNKNOWN
+                                                 : how == 'F' || how == 'X' ? JOURNAL_NOT_DONE
+                                                                            : JOURNAL_DONE);
     const struct journal_id ids[] = {{.id.at = {player->id}}, {.id.at = {'z'}}};
     made->row.ids = (struct journal_ids){arena_copy(&replicas->evidence.arena, ids, sizeof(ids)),
                                          .count = player->shares ? 2 : 1};
     player->shares = false;
+    if (how == 'X')
+        made->row.outcome = JOURNAL_UNKNOWN;
     if (how == 'R')
         made->row.digest = made[-1].row.digest;
     if (how == 'C') {
@@ -72,10 +75,10 @@ static void play_word(struct player *player, char word)
                                 replicas->now_ns,
                                 operation_texts_add(&log->names, bytes_literal("order")))));
         operation_log_set_id(log, (struct operation_id){{player->id}});
-    } else if (word == '[') {
+    } else if (word == '[' || word == '{') {
         *(player->outage = evidence_fault(&replicas->evidence)) =
             (struct evidence_fault){"outage",
-                                    VERB_API_ERROR,
+                                    word == '[' ? VERB_CLIENT_BLOCK : VERB_API_ERROR,
                                     "us-east-1",
                                     .regions = 1,
                                     .from_ns = replicas->now_ns,
@@ -97,7 +100,7 @@ static struct replicas *play(const char *script)
     struct player player = {.replicas = replicas_new(TABLE_EVENTUAL, "")};
     struct evidence *evidence = &player.replicas->evidence;
     for (const char *at = script; *at != 0; at++)
-        if (strchr("PDU?FCR", *at) == NULL)
+        if (strchr("PDU?XFCR", *at) == NULL)
             play_word(&player, *at);
         else
             play_write(&player, at[0], (uint32_t)(at[1] - '0'));
@@ -130,12 +133,14 @@ static void a_success_without_a_write_is_dropped(void **state)
     assert_affected(play(CALM "[ fF1. g. hF1! ] iP0."), "f dropped 1, g dropped 0");
     assert_affected(play(CALM "[ fU1. g?2. hF3P3. ] iP0."), "");
     assert_affected(play(CALM "[ f. ] gP0. fP1"), "");
+    assert_affected(play(CALM "{ fX1. gX0. ] hP0."), "f dropped 1, g perhaps dropped 1");
+    assert_affected(play(CALM "{ fP1F2D1. gP3. ] hP0. gD3"), "f dropped 1");
 }
 
 static void a_name_must_store_before_the_outage(void **state)
 {
     (void)state;
-    assert_affected(play("aP0. bP0. cP0. dP0. eP0! [ fF1. ] gP0."), "");
+    assert_affected(play("aP0. bP0. cP0. dP0. eP0! [ fF1. ] gP0."), "f perhaps dropped 1");
     assert_affected(play("z. " CALM "[ fF1. ] gP0."), "");
     struct replicas *late = play("z. " CALM "[ fF1. ] gP0.");
     late->evidence.ids_since_ns = late->evidence.operations.rows[1].start_ns;
@@ -146,6 +151,9 @@ static void a_drop_is_only_a_warning_without_proof(void **state)
 {
     (void)state;
     assert_affected(play(CALM "[ f. gP0. ] h."), "f perhaps dropped 0");
+    assert_affected(play(CALM "{ f. ] gP0."), "f perhaps dropped 0");
+    assert_affected(play("aP0P1. bP0P1. cP0P1. dP0P1. eP0P1. { fP0F1. ] gP0."),
+                    "f perhaps dropped 1");
     assert_affected(play(CALM "[ fC0. ] gP0."), "f perhaps dropped 1");
     assert_affected(play(CALM "[ ] f. gP0. hF1."), "f perhaps dropped 0, h perhaps dropped 1");
     struct replicas *cut = play(CALM "[ f. ] gP0.");
@@ -163,7 +171,7 @@ static void a_worker_may_write_later(void **state)
 {
     (void)state;
     assert_affected(play("a._P0 " CALM "___ f. [ g. ] ___ hP0. i."),
-                    "g dropped 0, f perhaps dropped 0");
+                    "f perhaps dropped 0, g perhaps dropped 0");
 }
 
 static void more_items_than_usual_are_a_duplicate(void **state)

@@ -8,8 +8,8 @@
 #include "chaos/verdict/judge/measure.h"
 #include "conflict/base/array.h"
 
-/* A write that begins later than this after its success is a worker's. */
-#define WORKER_LAG_NS UINT64_C(100000000)
+/* A write that ends so long after its success is a worker's. A program's clock is not as fine. */
+#define WORKER_LAG_NS UINT64_C(3000000)
 
 #define WORD(name, text) text,
 const char *const affected_harms[] = {HARMS(WORD)};

@@ -64,7 +64,7 @@ struct affected_tracer {
 #define AFFECTED_ALL_TABLES UINT64_MAX
 
 struct affected_trace {
-    uint64_t stored_ns; /* the start of its first write that has stored something; 0: none has */
+    uint64_t stored_ns; /* the end of its first write to an item that it stored; 0: it has none */
     uint64_t tables;    /* of `items` */
     uint32_t items;     /* that it has put or updated for itself alone */
     bool uncounted;     /* it may have written further items */

@@ -195,8 +195,8 @@ static void trace_item(const struct affected_tracer *tracer, uint32_t first, uin
         trace->refused |= op->reason == HISTORY_REASON_CONDITION;
         trace->failed |= !history_answered(op);
         if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&
-            (trace->stored_ns == 0 || op->invoke_ns < trace->stored_ns))
-            trace->stored_ns = op->invoke_ns;
+            (trace->stored_ns == 0 || op->return_ns < trace->stored_ns))
+            trace->stored_ns = op->return_ns;
     }
     trace->unsure |= state == ITEM_UNSURE;
     trace->uncounted |= state == ITEM_UNSURE || state == ITEM_TOUCHED;

@@ -135,6 +135,8 @@ static void judge_success(struct study *study, const struct operation *row)
     const struct habit *habit = &study->habits[row->name];
     const struct affected_trace trace = affected_trace(&study->tracer, row, habit->tables);
     const bool has_count = habit->successes >= AFFECTED_STORES_MIN && !habit->varies;
+    const bool has_fewer =
+        !trace.uncounted && habit->tables != 0 && trace.items < (has_count ? habit->items : 1);
     if (trace.stored_ns == 0) {
         /* Ignore the run's last ones, because a worker may still owe their writes. */
         if (trace.failed || habit->last_ns >= row->start_ns + 2 * habit->lag_ns ||
@@ -142,8 +144,7 @@ static void judge_success(struct study *study, const struct operation *row)
             affected_add(&study->tracer, HARM_DROPPED, !is_drop_certain(study, row, &trace));
     } else if (has_count && trace.items > habit->items) {
         affected_add(&study->tracer, HARM_DUPLICATED, false);
-    } else if (!trace.uncounted && habit->tables != 0 &&
-               trace.items < (has_count ? habit->items : 1) && find_fault_end(study, row) != 0) {
+    } else if ((trace.gave_up || has_fewer) && find_fault_end(study, row) != 0) {
         affected_add(&study->tracer, HARM_DROPPED, true);
     }
 }

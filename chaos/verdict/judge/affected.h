@@ -70,6 +70,7 @@ struct affected_trace {
     bool uncounted;     /* it may have written further items */
     bool unsure;        /* nobody knows whether some write of it took effect */
     bool failed;        /* a write of it has failed, and not by its condition */
+    bool gave_up;       /* its last write to some item that counts has failed for good */
     bool refused;       /* one has failed its condition */
 };
 

@@ -133,6 +133,7 @@ static void a_success_without_a_write_is_dropped(void **state)
     assert_affected(play(CALM "[ fF1. g. hF1! ] iP0."), "f dropped 1, g dropped 0");
     assert_affected(play(CALM "[ fU1. g?2. hF3P3. ] iP0."), "");
     assert_affected(play(CALM "[ f. ] gP0. fP1"), "");
+    assert_affected(play(CALM "{ fD1F1. ] gP0."), "f dropped 1");
     assert_affected(play(CALM "{ fX1. gX0. ] hP0."), "f dropped 1, g perhaps dropped 1");
     assert_affected(play(CALM "{ fP1F2D1. gP3. ] hP0. gD3"), "f dropped 1");
 }
@@ -154,6 +155,7 @@ static void a_drop_is_only_a_warning_without_proof(void **state)
     assert_affected(play(CALM "{ f. ] gP0."), "f perhaps dropped 0");
     assert_affected(play("aP0P1. bP0P1. cP0P1. dP0P1. eP0P1. { fP0F1. ] gP0."),
                     "f perhaps dropped 1");
+    assert_affected(play(CALM "{ fP1F1. gF2P2. hP3F3P3. ] iP0."), "f perhaps dropped 1");
     assert_affected(play(CALM "[ fC0. ] gP0."), "f perhaps dropped 1");
     assert_affected(play(CALM "[ ] f. gP0. hF1."), "f perhaps dropped 0, h perhaps dropped 1");
     struct replicas *cut = play(CALM "[ f. ] gP0.");

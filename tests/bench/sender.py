@@ -25,7 +25,7 @@ SO_TIMESTAMPNS = 35  # Python has no name for it
 
 def serve(listener: socket.socket, pid: int) -> list[float]:
     """Answers until that process ends, and returns the arrivals in ms. Each request comes in one piece."""
-    arrivals: list[int] = []
+    arrivals: list[float] = []
     with selectors.DefaultSelector() as selector, os.fdopen(os.pidfd_open(pid)) as ended:
         selector.register(listener, selectors.EVENT_READ)
         selector.register(ended, selectors.EVENT_READ)

@@ -26,6 +26,8 @@ enum {
     OWN_HEADERS_MAX = 5
 };
 
+_Static_assert(+REQUEST_ID_LEN == +OPERATION_ID_TEXT_LEN, "{id} becomes an operation's id");
+
 struct sender {
     struct sender_config config;
     struct client *users[USERS];

@@ -8,7 +8,8 @@
 #include "chaos/verdict/judge/measure.h"
 #include "conflict/base/array.h"
 
-/* A write that ends so long after its success is a worker's. A program's clock is not as fine. */
+/* A worker has made a write that ends more than this after its operation. The margin allows for
+ * programs whose clocks count whole milliseconds. */
 #define WORKER_LAG_NS UINT64_C(3000000)
 
 #define WORD(name, text) text,
@@ -117,7 +118,7 @@ static bool may_have_been_cut_off(const struct evidence *evidence, const struct 
     return false;
 }
 
-/* Whether a success that has stored nothing cannot have been right. */
+/* Whether the evidence rules out each harmless reason for a success that has stored nothing. */
 static bool is_drop_certain(const struct study *study, const struct operation *row,
                             const struct affected_trace *trace)
 {
@@ -138,7 +139,7 @@ static void judge_success(struct study *study, const struct operation *row)
     const bool has_fewer =
         !trace.uncounted && habit->tables != 0 && trace.items < (has_count ? habit->items : 1);
     if (trace.stored_ns == 0) {
-        /* Ignore the run's last ones, because a worker may still owe their writes. */
+        /* Skip a success at the run's end, because a worker may not have made its write yet. */
         if (trace.failed || habit->last_ns >= row->start_ns + 2 * habit->lag_ns ||
             find_fault_end(study, row) != 0)
             affected_add(&study->tracer, HARM_DROPPED, !is_drop_certain(study, row, &trace));

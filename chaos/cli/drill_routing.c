@@ -2,7 +2,7 @@
 /* Fits a drill's times to its thresholds and to its service's routing. An outage that ends before
  * the routing can move all users would show its own length as the failover time. */
 
-#include "chaos/cli/drill.h"
+#include "chaos/cli/drill_plan.h"
 
 #include <inttypes.h>
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists the outages of a drill, and writes the scenario of each from the drill's options. */
+/* Writes the scenario of one outage from a drill's plan. */
 
-#include "chaos/cli/drill.h"
+#include "chaos/cli/drill_plan.h"
 
 #include <inttypes.h>
 
@@ -14,44 +14,7 @@
 
 enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120 };
 
-#define FAULT(...) "{\"at\": \"0s\", " #__VA_ARGS__ "}"
-#define KILL FAULT("do" : "process.kill")
-#define LAG FAULT("do" : "replication.lag", "delay" : "30s")
-
-// clang-format off
-const struct drill_outage drill_outages[DRILL_OUTAGE_COUNT] = {
-    {{"crash", "the Region dies, and later restarts", .judges_rpo = true, .fails_connects = true},
-     DRILL_MUST_MOVE, .fault = KILL},
-    {{"destroyed", "the Region dies, and loses its data", .judges_rpo = true,
-      .fails_connects = true},
-     DRILL_MUST_MOVE, .fault = FAULT("do": "disk.wipe")},
-    {{"hang", "clients' packets are dropped", .fails_connects = true},
-     DRILL_MUST_MOVE, FAULT("do": "client.block", "how": "blackhole"), .needs_sandbox = true},
-    {{"dns", "lookups fail, and replication lags", .fails_connects = true},
-     DRILL_MUST_MOVE, FAULT("do": "dns.fail"), .lags = true, .needs_sandbox = true},
-    {{"errors", "55 % of requests get a 500", .by_chance = true},
-     DRILL_MAY_STAY,
-     .fault = FAULT("do": "api.error", "percent": 55, "applied": true, "alternate": true)},
-    {{"slow", "responses take 3 s", .judges_rpo = false},
-     DRILL_MAY_STAY, .fault = FAULT("do": "api.delay", "delay": "3s")},
-    {{"isolated", "only replication stops", .judges_rpo = false},
-     DRILL_STRONG_MUST_MOVE, .fault = FAULT("do": "replication.pause")},
-    {{"lagging", "10 s of backlog, then a crash", .fails_connects = true},
-     DRILL_MUST_MOVE, KILL, .earlier_fault = LAG},
-};
-// clang-format on
-
 /* ---- Thresholds ---- */
-
-bool drill_judges(const struct drill_outage *outage, enum scenario_metric metric)
-{
-    if (metric == METRIC_TAKEOVER || metric == METRIC_FAILBACK)
-        return outage->move == DRILL_MUST_MOVE;
-    bool of_rpo = metric == METRIC_RPO_COUNT || metric == METRIC_RPO_TIME ||
-                  scenario_metric_is_stranded(metric) || metric == METRIC_AT_RISK_COUNT ||
-                  metric == METRIC_AT_RISK_TIME;
-    return !of_rpo || outage->row.judges_rpo;
-}
 
 /* Returns the comparison of a measurement's option, or a list of several. Without the option, it
  * returns `otherwise`, which may be NULL. */
@@ -163,9 +126,10 @@ static json_t *faults_of(const struct drill_plan *plan, const struct drill_outag
     json_t *faults = json_pack("[o]", fault_of(outage->fault, plan->region, NULL));
     json_each(region, json_object_get(json_object_get(plan->parts, "cluster"), "regions")) {
         const char *from = json_string_value(region);
-        if (outage->lags)
+        if (outage->lag != NULL)
             json_array_append_new(
-                faults, fault_of(LAG, from, strcmp(from, plan->region) != 0 ? plan->region : NULL));
+                faults,
+                fault_of(outage->lag, from, strcmp(from, plan->region) != 0 ? plan->region : NULL));
     }
     return faults;
 }

@@ -2,7 +2,7 @@
 /* Reads from a drill's table files which Regions it needs, which tables are strong, and whether
  * they declare a capacity. */
 
-#include "chaos/cli/drill.h"
+#include "chaos/cli/drill_plan.h"
 
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/json_get.h"

@@ -6,18 +6,10 @@
  * (chaos/scenario/metric.h) says what each one limits. A repeated option applies each time. */
 
 #include "chaos/base/os/option.h"
-#include "chaos/scenario/scenario.h"
+#include "chaos/scenario/thresholds.h"
 
 /* For the row of such an option. All rows of a command name the same `json_t *`. */
 #define THRESHOLD_MEMBER(type, member) .kind = OPTION_PAIRS, .offset = offsetof(type, member)
-
-struct thresholds {
-    struct threshold {
-        enum scenario_metric metric;
-        const char *value; /* as it was typed; borrowed from the options */
-    } at[SCENARIO_EXPECTS_MAX];
-    uint32_t count;
-};
 
 /* `options` is that member, and may be NULL. */
 bool thresholds_read(const json_t *options, struct thresholds *ret, struct buf *error);

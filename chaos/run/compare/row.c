@@ -70,7 +70,7 @@ static enum row_failover failover_kind_of(const struct outcome *outcome, struct 
         return ROW_NO_ERRORS;
     return note_find(outcome->notes, NOTE_DID_NOT_FAIL_OVER) != NULL &&
                    outcome->worst_outage.conduct != FAILOVER_MOVED &&
-                   judge_has_threshold(outcome, METRIC_FAILED_OVER)
+                   outcome_has_threshold(outcome, METRIC_FAILED_OVER)
                ? ROW_STAYED
                : ROW_TIMED;
 }
@@ -193,7 +193,7 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
         if (objective_of(outcome->expects[i].expect->metric) != OBJECTIVE_COUNT)
             take_threshold(row, outcome, &outcome->expects[i]);
     bool waited = outcome->worst_outage.conduct > FAILOVER_MOVED &&
-                  judge_has_threshold(outcome, METRIC_FAILED_OVER);
+                  outcome_has_threshold(outcome, METRIC_FAILED_OVER);
     if (rto->result == OBJECTIVE_MET && (waited || untested_lacks_sandbox(outcome)))
         rto->result = OBJECTIVE_UNKNOWN;
     for (size_t i = 0; i < OBJECTIVE_COUNT; i++)

@@ -4,7 +4,7 @@
 
 #include "chaos/verdict/check/calls.h"
 
-#include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/history/grades.h"
 #include "chaos/verdict/history/items.h"
 #include "conflict/base/array.h"
 #include "conflict/hlc.h"

@@ -5,31 +5,13 @@
 /* Once all is healed and quiet, every region must hold the same items; deleted ones must not come
  * back when the tombstones have gone; and nobody may hold what nobody wrote. */
 
+#include "chaos/verdict/history/final_reads.h"
 #include "chaos/verdict/history/history.h"
 #include "chaos/verdict/history/verdict.h"
-
-struct converge_item {
-    uint64_t digest;  /* of the whole item, whatever hash the caller likes */
-    uint64_t value;   /* the unique value it carries; 0: not looked at */
-    uint64_t element; /* of a set: which; else 0. An item is a (table, key, element) */
-    uint32_t key;
-    uint16_t table;
-    const char *name; /* of its key, for people; NULL: the number says it */
-};
-
-struct converge_scan {
-    const struct converge_item *items; /* any order */
-    uint32_t count;
-    uint8_t region;
-};
 
 struct converge_table {
     const char *name;
     uint64_t regions; /* bits: its replicas, among which alone it is compared */
-};
-
-struct converge_counts { /* the figures of check_converge */
-    uint64_t items, different, zombies, vanished, changed;
 };
 
 struct converge_options {

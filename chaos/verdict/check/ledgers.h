@@ -8,18 +8,9 @@
 
 #include <stdbool.h>
 
+#include "chaos/verdict/history/final_reads.h"
 #include "chaos/verdict/history/history.h"
 #include "chaos/verdict/history/verdict.h"
-
-struct ledgers_row { /* the same pair may come from several regions, in one row or in many */
-    /* The values that they put. 0: a deletion, or one that the caller cannot read. */
-    uint64_t winner, loser;
-    uint64_t regions; /* bits: whose ledgers it is from; 0: nobody knows */
-    uint32_t key;
-    uint16_t table;
-    bool late;      /* kind LATE; else CONCURRENT */
-    uint32_t stamp; /* history_stamp of a loser that is a deletion; 0: not known */
-};
 
 struct ledgers_options {
     const struct ledgers_row *rows;

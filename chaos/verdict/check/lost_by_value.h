@@ -22,8 +22,6 @@
 #include "chaos/verdict/history/history.h"
 #include "chaos/verdict/history/verdict.h"
 
-#define RPO_NEVER UINT64_MAX
-
 enum rpo_class { RPO_UNREPLICATED, RPO_LWW, RPO_OTHER };
 
 struct rpo_loss {

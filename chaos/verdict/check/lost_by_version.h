@@ -8,6 +8,7 @@
  * The survivors' log numbers say whether a write left its Region. Their items say whether anything
  * stands on it. A table that was deleted, or is still in use, is judged by the numbers alone. */
 
+#include "chaos/verdict/history/final_reads.h"
 #include "chaos/verdict/history/verdict.h"
 #include "chaos/verdict/history/versions.h"
 
@@ -126,16 +127,6 @@ struct region_death { /* a Region lost data, or is not running */
     uint8_t region;
     uint8_t reason; /* enum missing_reason, one of the RPO */
     bool damaged;   /* it claims numbers whose rows may be gone */
-};
-
-struct item_reading { /* the row that a survivor has of an item */
-    uint32_t item;
-    struct version version; /* NONE: it has no row */
-    const char *image;      /* NULL: it was not asked for */
-    const char *seen;       /* as in struct final_conflict */
-    uint8_t region;
-    bool deleted;
-    bool behind; /* of a strong table: the member's log has entries that its rows lack */
 };
 
 struct missing_options {

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/verdict/journal/history_internal.h"
 
-#include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/history/grades.h"
 #include "chaos/verdict/history/versions.h"
 #include "chaos/verdict/journal/body.h"
 #include "chaos/verdict/journal/hits.h"

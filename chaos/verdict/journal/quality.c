@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/verdict/journal/quality.h"
 
-#include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/history/grades.h"
 #include "conflict/region_id.h"
 #include "region/api/harness/faults.h"
 #include "region/catalog/denial.h"

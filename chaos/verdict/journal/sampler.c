@@ -5,7 +5,7 @@
 
 #include "chaos/verdict/journal/sampler.h"
 
-#include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/history/grades.h"
 #include "chaos/verdict/history/items.h"
 #include "chaos/verdict/journal/history_internal.h"
 #include "conflict/base/array.h"

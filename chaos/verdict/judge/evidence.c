@@ -255,6 +255,13 @@ void evidence_lost(struct evidence *evidence, uint64_t at_ns, uint8_t region,
         evidence->lost_ns = at_ns;
 }
 
+const char *const evidence_loss_names[] = {
+    [EVIDENCE_LOSS_WIPED] = "wiped",     [EVIDENCE_LOSS_DISCARDED] = "discarded",
+    [EVIDENCE_LOSS_DAMAGED] = "damaged", [EVIDENCE_LOSS_UNSYNCED] = "unsynced",
+    [EVIDENCE_LOSS_DOWN] = "down",       [EVIDENCE_LOSS_FORGOTTEN] = "forgotten",
+    [EVIDENCE_LOSS_REWOUND] = "rewound", [EVIDENCE_LOSS_WHY_COUNT] = NULL,
+};
+
 const char *evidence_loss_text(enum evidence_loss_why why)
 {
     static const char *const texts[EVIDENCE_LOSS_WHY_COUNT] = {

@@ -13,19 +13,15 @@
 #include <stdint.h>
 
 #include "chaos/scenario/scenario.h"
-#include "chaos/verdict/check/availability/takeover.h"
-#include "chaos/verdict/check/converge.h"
-#include "chaos/verdict/check/ledgers.h"
-#include "chaos/verdict/check/lost_by_value.h"
-#include "chaos/verdict/check/lost_by_version.h"
+#include "chaos/verdict/history/final_reads.h"
 #include "chaos/verdict/history/final_state.h"
+#include "chaos/verdict/history/gaps.h"
 #include "chaos/verdict/history/history.h"
+#include "chaos/verdict/history/home_counts.h"
 #include "chaos/verdict/history/incident.h"
 #include "chaos/verdict/history/switch_log.h"
+#include "chaos/verdict/history/versions.h"
 #include "chaos/verdict/journal/tally.h"
-#include "chaos/verdict/judge/gap.h"
-#include "chaos/verdict/judge/proven_losses.h"
-#include "chaos/verdict/judge/routing.h"
 #include "chaos/verdict/operations/operation_log.h"
 #include "conflict/base/arena.h"
 
@@ -123,6 +119,8 @@ enum evidence_loss_why {
     EVIDENCE_LOSS_REWOUND, /* its store came back without its newest writes; never in a chaos run */
     EVIDENCE_LOSS_WHY_COUNT
 };
+
+extern const char *const evidence_loss_names[]; /* in files; NULL ends them */
 
 /* Data that one Region lost: each loss takes what only that Region had. All but DOWN are noted as
  * they happen (chaos/inject, and the simulator); those that are DOWN when the run ends, by whoever

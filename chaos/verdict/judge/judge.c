@@ -329,7 +329,7 @@ static enum verdict_kind order_of(const struct outcome *outcome)
 static void measure_weak_order(struct outcome *outcome)
 {
     if (outcome->scenario->cluster.mode == SCENARIO_STRONG || outcome_is_program(outcome) ||
-        !judge_has_threshold(outcome, METRIC_LINEARIZABLE))
+        !outcome_has_threshold(outcome, METRIC_LINEARIZABLE))
         return;
     enum verdict_kind order = order_of(outcome);
     if (order != VERDICT_UNKNOWN)

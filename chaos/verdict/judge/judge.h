@@ -19,7 +19,6 @@ enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcom
 
 /* The `until` of a phase of the evidence. */
 struct scenario_until judge_awaited(const struct outcome *outcome, uint32_t phase);
-bool judge_has_threshold(const struct outcome *outcome, enum scenario_metric metric);
 /* Whether `outcome->missing` may not be exactly the writes that are missing. Without any
  * acknowledged write the empty list is exact, although the RPO is unknown. */
 bool judge_is_incomplete(const struct outcome *outcome);
@@ -55,14 +54,6 @@ uint64_t judge_unwritten_homes(const struct outcome *outcome);
 
 /* judge_journal.c, for a workload that is a program. */
 void judge_journal(const struct outcome *outcome, struct verdict *ret);
-/* Whether there are operations, and the program has read without trying to write. */
-bool judge_only_reads(const struct outcome *outcome);
-/* Whether the run is unknown because no write of the program is known to be acknowledged. */
-bool judge_saw_no_write(const struct outcome *outcome);
-/* False: the journal is whole and has no acknowledged write, and none went past the front door. */
-bool judge_may_have_written(const struct outcome *outcome);
-/* Whether the Regions have writes that no request at the front door explains. */
-bool judge_bypassed_door(const struct outcome *outcome);
 
 /* judge_program.c: a first judgement, for its questions. Its findings have no `parts`. */
 void judge_program_survey(const struct evidence *evidence, struct missing_writes *ret);

@@ -72,7 +72,7 @@ bool judge_program_losses(struct outcome *outcome, struct verdict *ret)
 {
     const struct evidence *evidence = outcome->evidence;
     bool interrupted = evidence->harness != NULL && evidence->table_count == 0;
-    bool bypassed = !evidence->ongoing && judge_saw_no_write(outcome);
+    bool bypassed = !evidence->ongoing && measure_saw_no_write(outcome);
     if (outcome->versions == NULL || interrupted || bypassed)
         return false;
     const struct missing_options options = missing_options_of(outcome);

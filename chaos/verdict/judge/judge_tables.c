@@ -31,7 +31,7 @@ static void judge_table(struct outcome *outcome, const struct evidence_table *ta
         return;
     case EVIDENCE_TABLE_GONE:
     case EVIDENCE_TABLE_GONE_ALONE:
-        if (table->fate == EVIDENCE_TABLE_GONE || !judge_has_threshold(outcome, METRIC_RPO_COUNT))
+        if (table->fate == EVIDENCE_TABLE_GONE || !outcome_has_threshold(outcome, METRIC_RPO_COUNT))
             verdict_worsen(verdict, VERDICT_WRONG, "table %s was lost with %s", name, regions);
         return;
     case EVIDENCE_TABLE_UNEXPLAINED:

@@ -9,15 +9,6 @@
 
 /* ---- Thresholds ---- */
 
-bool judge_has_threshold(const struct outcome *outcome, enum scenario_metric metric)
-{
-    for (uint32_t i = 0; i < outcome->scenario->expect.count; i++)
-        if (outcome->scenario->expect.at[i].metric == metric &&
-            outcome->scenario->expect.at[i].table == NULL)
-            return true;
-    return false;
-}
-
 bool judge_is_incomplete(const struct outcome *outcome)
 {
     const struct range missing = measure(outcome, METRIC_MISSING);
@@ -26,8 +17,8 @@ bool judge_is_incomplete(const struct outcome *outcome)
 
 bool judge_needs_complete(const struct outcome *outcome)
 {
-    return outcome->evidence->ongoing && !judge_has_threshold(outcome, METRIC_MISSING) &&
-           !(judge_has_threshold(outcome, METRIC_RPO_COUNT) &&
+    return outcome->evidence->ongoing && !outcome_has_threshold(outcome, METRIC_MISSING) &&
+           !(outcome_has_threshold(outcome, METRIC_RPO_COUNT) &&
              range_is_exact(measure(outcome, METRIC_LOST_UPDATES)));
 }
 
@@ -170,7 +161,7 @@ enum outcome_exit judge_with_checks(const struct outcome *outcome)
 bool judge_is_empty(const struct outcome *outcome)
 {
     uint64_t kept = outcome->expect_count > 0 ? outcome->accounting.all.counts[ACCOUNTING_KEPT] : 0;
-    bool timed = outcome_has_operations(outcome) && judge_has_threshold(outcome, METRIC_FAILOVER);
+    bool timed = outcome_has_operations(outcome) && outcome_has_threshold(outcome, METRIC_FAILOVER);
     return outcome->evidence->ongoing && !timed &&
            outcome->evidence->tally.promised + kept + outcome->users.good + outcome->users.bad == 0;
 }

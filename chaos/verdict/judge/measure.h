@@ -171,4 +171,14 @@ static inline bool measure_is_staleness(enum scenario_metric metric)
            metric == METRIC_STALENESS_MAX;
 }
 
+/* measure_writes.c, for a workload that is a program. */
+/* Whether there are operations, and the program has read without trying to write. */
+bool measure_only_reads(const struct outcome *outcome);
+/* Whether the run is unknown because no write of the program is known to be acknowledged. */
+bool measure_saw_no_write(const struct outcome *outcome);
+/* False: the journal is whole and has no acknowledged write, and none went past the front door. */
+bool measure_may_have_written(const struct outcome *outcome);
+/* Whether the Regions have writes that no request at the front door explains. */
+bool measure_bypassed_door(const struct outcome *outcome);
+
 #endif

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "chaos/verdict/history/lineage.h"
-#include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -58,7 +57,7 @@ enum checker measure_order_check(const struct scenario *scenario)
 static bool any_op(const struct outcome *outcome, bool writes)
 {
     if (outcome_is_program(outcome))
-        return !writes || judge_may_have_written(outcome);
+        return !writes || measure_may_have_written(outcome);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
         bool done =
@@ -154,7 +153,7 @@ struct range measure_of_phantoms(const struct outcome *outcome)
         known = true;
     }
     /* The journal does not hold a program's values, so only a threshold gets this weak figure. */
-    bool wanted = !outcome_is_program(outcome) || judge_has_threshold(outcome, METRIC_PHANTOMS);
+    bool wanted = !outcome_is_program(outcome) || outcome_has_threshold(outcome, METRIC_PHANTOMS);
     return exact_if(known && wanted && any_op(outcome, false), all);
 }
 
@@ -247,7 +246,7 @@ struct range measure_of_repeated_writes(const struct outcome *outcome)
 struct range measure_of_writes(const struct outcome *outcome)
 {
     const struct journal_tally *tally = &outcome->evidence->tally;
-    if (!outcome->evidence->has_journal || judge_saw_no_write(outcome))
+    if (!outcome->evidence->has_journal || measure_saw_no_write(outcome))
         return range_unknown(RANGE_NOTHING_TO_MEASURE);
     return range_between((double)(tally->promised - tally->maybe_read), (double)tally->promised,
                          RANGE_MAYBE_READ);

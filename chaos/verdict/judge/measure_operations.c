@@ -3,7 +3,6 @@
  * and gives the measurements that rest on it. */
 
 #include "chaos/verdict/history/items.h"
-#include "chaos/verdict/judge/judge.h"
 #include "chaos/verdict/judge/measure.h"
 #include "chaos/verdict/judge/untested.h"
 #include "conflict/base/array.h"
@@ -253,7 +252,7 @@ void measure_operations(struct outcome *outcome)
     found->required =
         measure_operations_decide(outcome) &&
         (outcome->scenario->workload.must_recover ||
-         judge_has_threshold(outcome, METRIC_FAILED_OVER) || has_test_ended_wait(outcome));
+         outcome_has_threshold(outcome, METRIC_FAILED_OVER) || has_test_ended_wait(outcome));
     if (measure_find_unrecovered(outcome) != NULL)
         recovery_measure(&history, true, &found->figures);
     found->began_earlier = has_begun_earlier(outcome);

@@ -47,3 +47,12 @@ const char *outcome_text(struct outcome *outcome, const char *format, ...)
     va_end(arguments);
     return bytes_copy_text(&outcome->arena, bytes_text(text));
 }
+
+bool outcome_has_threshold(const struct outcome *outcome, enum scenario_metric metric)
+{
+    for (uint32_t i = 0; i < outcome->scenario->expect.count; i++)
+        if (outcome->scenario->expect.at[i].metric == metric &&
+            outcome->scenario->expect.at[i].table == NULL)
+            return true;
+    return false;
+}

@@ -9,12 +9,19 @@
 
 #include "chaos/verdict/check/availability/failover.h"
 #include "chaos/verdict/check/availability/rto.h"
+#include "chaos/verdict/check/availability/takeover.h"
 #include "chaos/verdict/check/chain.h"
+#include "chaos/verdict/check/converge.h"
+#include "chaos/verdict/check/lost_by_value.h"
+#include "chaos/verdict/check/lost_by_version.h"
 #include "chaos/verdict/check/staleness.h"
 #include "chaos/verdict/history/verdict.h"
 #include "chaos/verdict/judge/accounting.h"
 #include "chaos/verdict/judge/affected.h"
 #include "chaos/verdict/judge/evidence.h"
+#include "chaos/verdict/judge/gap.h"
+#include "chaos/verdict/judge/proven_losses.h"
+#include "chaos/verdict/judge/routing.h"
 #include "chaos/verdict/judge/user_figures.h"
 
 #define OUTCOME_CHECKERS(X)                                                                        \
@@ -140,6 +147,8 @@ const char *outcome_text(struct outcome *outcome, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
 /* Whether the clients were a program of the user's. */
+bool outcome_has_threshold(const struct outcome *outcome, enum scenario_metric metric);
+
 static inline bool outcome_is_program(const struct outcome *outcome)
 {
     return outcome->scenario->workload.kind == SCENARIO_EXEC;

@@ -9,31 +9,6 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* ---- Evidence, beside the tallies and outages of takeover.h ---- */
-
-struct routing_table { /* one that has rules */
-    const char *name;
-    const char *unmatched; /* the first rule that needs a write and has matched none; or NULL */
-    uint64_t unmatched_count;
-    uint64_t settle_ns;
-    uint64_t homes; /* bits: the Regions that can be homes in the end */
-    bool strong;
-};
-
-struct routing_move {
-    const char *table;
-    uint64_t version; /* as in takeover_tally.move */
-    uint64_t at_ns;
-    uint64_t serving; /* bits: the old homes that served at that time */
-    uint64_t late;    /* their writes that reached the new home after the switch */
-    uint8_t to;
-    bool drained;  /* by Tidemark: it was no move with --now */
-    bool delayed;  /* each link from a serving old home to the new one had a delay */
-    bool draining; /* more late writes may come, or may have gone unrecorded */
-};
-
-/* ---- Findings ---- */
-
 /* The first three make `routed` false, and the others unknown. */
 enum routing_finding_kind {
     ROUTING_STRAYS,

@@ -181,7 +181,7 @@ static bool is_like_drill(const struct outcome *outcome)
     for (uint32_t i = 0; i < evidence->fault_count; i++)
         stops += measure_stops_region(&evidence->faults[i]);
     return evidence_is_of_drill(evidence) ||
-           (!evidence->ongoing && judge_has_threshold(outcome, METRIC_SURVIVED) && stops <= 1);
+           (!evidence->ongoing && outcome_has_threshold(outcome, METRIC_SURVIVED) && stops <= 1);
 }
 
 void summary_causes(struct summary *summary)

@@ -177,10 +177,3 @@ void facts_operation(const struct outcome *outcome, uint32_t op, struct buf *to)
         names[i] = facts_region(outcome, (uint8_t)i);
     history_print(&outcome->history, op, names, outcome->evidence->began_ns, to);
 }
-
-const char *const facts_disk_losses[] = {
-    [EVIDENCE_LOSS_WIPED] = "wiped",     [EVIDENCE_LOSS_DISCARDED] = "discarded",
-    [EVIDENCE_LOSS_DAMAGED] = "damaged", [EVIDENCE_LOSS_UNSYNCED] = "unsynced",
-    [EVIDENCE_LOSS_DOWN] = "down",       [EVIDENCE_LOSS_FORGOTTEN] = "forgotten",
-    [EVIDENCE_LOSS_REWOUND] = "rewound", [EVIDENCE_LOSS_WHY_COUNT] = NULL,
-};

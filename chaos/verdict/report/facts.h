@@ -41,7 +41,5 @@ void facts_command(const struct outcome *outcome, struct buf *to);
 /* history_print with the outcome's Regions and origin. A program's operation names its key and
  * versions. */
 void facts_operation(const struct outcome *outcome, uint32_t op, struct buf *to);
-/* By enum evidence_loss_why: "wiped", "discarded", ...; ends with NULL. */
-extern const char *const facts_disk_losses[];
 
 #endif

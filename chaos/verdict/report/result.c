@@ -298,7 +298,7 @@ static json_t *operation_of(const struct outcome *outcome, uint32_t index)
     MEMBER("region", "text", region(outcome, loss->region), "")                                    \
     MEMBER("at_ns", "moment", moment(outcome, loss->at_ns, NONE),                                  \
            "The end of its last process that had them")                                            \
-    MEMBER("why", "enum wiped discarded damaged unsynced down", facts_disk_losses[loss->why],      \
+    MEMBER("why", "enum wiped discarded damaged unsynced down", evidence_loss_names[loss->why],    \
            "discarded: the damaged store was set aside; damaged: it serves what is left of it")
 SHAPE(disk_loss_members, DISK_LOSS);
 

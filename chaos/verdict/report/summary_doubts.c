@@ -156,18 +156,18 @@ static json_t *explain_no_write(struct summary *summary)
         return note_add(summary, NOTE_NO_JOURNAL);
     if (tally->has_gap)
         return explain_journal(summary, tally, NULL);
-    if (judge_bypassed_door(outcome)) /* after a loss the log numbers are only a lower bound */
+    if (measure_bypassed_door(outcome)) /* after a loss the log numbers are only a lower bound */
         return note_add(summary, NOTE_ALL_DIRECT,
                         evidence->disk_loss_count == 0 && !tally->loaded ? evidence->logged_writes
                                                                          : 0);
     if (tally->requests == 0)
         return note_add(summary, NOTE_NO_REQUEST, evidence->recent);
-    if (tally->refusal[0] != 0 && !judge_only_reads(outcome))
+    if (tally->refusal[0] != 0 && !measure_only_reads(outcome))
         return note_add(summary, NOTE_ALL_REFUSED, tally->requests, tally->good, tally->refusal);
     if (tally->doubtful > 0)
         return note_add(summary, NOTE_NO_WRITE);
     return note_add(summary, NOTE_ONLY_READS, tally->requests, tally->left_out > 0,
-                    !evidence->ongoing && judge_saw_no_write(outcome));
+                    !evidence->ongoing && measure_saw_no_write(outcome));
 }
 
 /* ---- Times ---- */

@@ -302,7 +302,7 @@ static void add_losses(struct summary *summary)
         if (loss->why != EVIDENCE_LOSS_DOWN && !(told[loss->why] >> loss->region & 1))
             summary_date(summary, loss->at_ns,
                          note_add(summary, NOTE_DATA_LOST, facts_region(outcome, loss->region),
-                                  evidence_loss_text(loss->why), facts_disk_losses[loss->why]));
+                                  evidence_loss_text(loss->why), evidence_loss_names[loss->why]));
         told[loss->why] |= UINT64_C(1) << loss->region;
     }
     /* With --until, a Region that is down now may have been up at the end of the span. */

@@ -198,7 +198,7 @@ static void add_homes(struct summary *summary)
     for (uint32_t i = 0; i < homes->table_count; i++)
         note_add(summary, NOTE_RULES_ON_STRONG,
                  homes->tables[i].strong ? homes->tables[i].name : NULL);
-    if (judge_has_threshold(outcome, METRIC_ROUTED))
+    if (outcome_has_threshold(outcome, METRIC_ROUTED))
         add_skipped(summary);
 }
 
@@ -227,7 +227,7 @@ void summary_homes(struct summary *summary)
     const struct range ordered = measure(outcome, METRIC_LINEARIZABLE);
     if (outcome->evidence->homes.counted)
         add_homes(summary);
-    else if (judge_has_threshold(outcome, METRIC_FAILED_OVER) && !outcome->evidence->ongoing)
+    else if (outcome_has_threshold(outcome, METRIC_FAILED_OVER) && !outcome->evidence->ongoing)
         add_last_kill(summary);
     if ((outcome->scenario->cluster.mode == SCENARIO_STRONG || outcome->evidence->has_journal) &&
         ordered.measured)

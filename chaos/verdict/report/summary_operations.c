@@ -128,10 +128,10 @@ void summary_operations(struct summary *summary)
     note_add(summary, NOTE_FAILED_BEFORE, found->figures.failed_before);
     add_disagreements(summary);
     note_add(summary, NOTE_LOSSES_UNTESTED,
-             judge_only_reads(outcome) && outcome->evidence->harness == NULL);
+             measure_only_reads(outcome) && outcome->evidence->harness == NULL);
     if (found->figures.fewest_operations < OPERATIONS_ENOUGH && unrecovered == NULL &&
         (outcome->evidence->harness == NULL || outcome->evidence->fault_count > 0) &&
-        (found->required || judge_has_threshold(outcome, METRIC_FAILOVER)))
+        (found->required || outcome_has_threshold(outcome, METRIC_FAILOVER)))
         note_add(summary, NOTE_FEW_OPERATIONS, found->figures.fewest_operations);
     summary_unread_operations(summary);
     if (evidence_missed_rate(outcome->evidence) || (unrecovered != NULL && log->unread.count == 0))

@@ -62,7 +62,7 @@ static void add_drill_warnings(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
     const struct scenario_texts excused = outcome->scenario->workload.no_failover;
-    if (!judge_has_threshold(outcome, METRIC_FAILED_OVER))
+    if (!outcome_has_threshold(outcome, METRIC_FAILED_OVER))
         return;
     for (uint32_t i = 0; i < excused.count; i++)
         note_add(summary, NOTE_NO_FAILOVER_UNUSED,
@@ -76,7 +76,7 @@ static void add_drill_warnings(struct summary *summary)
             break;
         }
     }
-    if (!has_met_threshold(outcome, METRIC_STRAYS) || judge_has_threshold(outcome, METRIC_ROUTED))
+    if (!has_met_threshold(outcome, METRIC_STRAYS) || outcome_has_threshold(outcome, METRIC_ROUTED))
         return;
     const struct routing routing = routing_judge(outcome, NULL);
     const struct routing_finding *found = &routing.first[ROUTING_RETURN_UNWRITTEN];

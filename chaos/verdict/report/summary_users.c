@@ -173,7 +173,7 @@ static void add_unfinished_start(struct summary *summary, uint8_t region)
                       evidence->faults[i].to_ns != 0 ? evidence->faults[i].to_ns : UINT64_MAX);
     uint64_t ns = numbers_since(healed_ns, evidence->operations.stopped_ns);
     if (down >> region & 1 && healed_ns != 0 && ns >= USUAL_START_NS &&
-        judge_has_threshold(outcome, METRIC_SURVIVED) &&
+        outcome_has_threshold(outcome, METRIC_SURVIVED) &&
         measure_find_instance_crash(outcome) == NULL)
         note_add(summary, NOTE_INSTANCE_NOT_BACK, facts_region(outcome, region), note_duration(ns));
 }

@@ -130,7 +130,7 @@ static uint64_t count_unlimited(const struct outcome *outcome, enum scenario_met
 /* The same for other damage, which only its own threshold covers. */
 static uint64_t count_uncovered(const struct outcome *outcome, enum scenario_metric metric)
 {
-    return judge_has_threshold(outcome, metric) ? 0 : (uint64_t)measure(outcome, metric).least;
+    return outcome_has_threshold(outcome, metric) ? 0 : (uint64_t)measure(outcome, metric).least;
 }
 
 static void add_damage(struct summary *summary)
@@ -260,12 +260,12 @@ void summary_verdict(struct summary *summary)
     bool passes = outcome->exit == OUTCOME_PASS;
     add_failure(summary);
     if (evidence->crashed_ns != 0 && outcome->exit == OUTCOME_WRONG &&
-        judge_has_threshold(outcome, METRIC_SURVIVED))
+        outcome_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_PROGRAM_CRASHED, (uint32_t)evidence->exit_code,
                  evidence->healed_ns != 0 && evidence->healed_ns < evidence->crashed_ns);
     const struct switch_event *crash = measure_find_instance_crash(outcome);
     if (crash != NULL && outcome->exit == OUTCOME_WRONG &&
-        judge_has_threshold(outcome, METRIC_SURVIVED))
+        outcome_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_INSTANCE_CRASHED, facts_region(outcome, crash->region),
                  summary_moment(outcome, crash->at_ns).text);
     const struct outcome_check *wrong = judge_disagreement(outcome);
@@ -284,7 +284,7 @@ void summary_verdict(struct summary *summary)
         if (judge_is_empty(outcome) && judge_first_check(outcome, VERDICT_UNKNOWN) == NULL)
             note_add(summary, NOTE_NOTHING_JUDGED);
     } else if (passes && outcome->incomplete != NULL && !evidence->ongoing &&
-               !judge_has_threshold(outcome, METRIC_MISSING)) {
+               !outcome_has_threshold(outcome, METRIC_MISSING)) {
         note_add(summary, NOTE_INCOMPLETE);
     }
     if (cut_off && evidence->stopped == NULL)

@@ -9,19 +9,13 @@
  * Only its answers show whether a Region serves. So a time in which nobody asked it counts only
  * towards the upper bounds. */
 
+#include "chaos/verdict/history/grades.h"
 #include "chaos/verdict/history/history.h"
 
 #define RTO_NEVER UINT64_MAX
 #define RTO_UNKNOWN (UINT64_MAX - 1) /* nobody asked, so nobody knows */
 #define RTO_WINDOW_NS UINT64_C(2000000000)
-/* A request that takes longer found the service unavailable, however it ends. */
-#define RTO_HUNG_NS UINT64_C(1000000000)
-/* A request up to here is fast, however fast requests were before. */
-#define RTO_FAST_NS UINT64_C(250000000)
-/* A client that pauses for longer after a failure has given up. */
-#define RTO_BACKOFF_NS UINT64_C(30000000000)
 
-enum rto_class { RTO_WRITE, RTO_READ_STRONG, RTO_READ_WEAK, RTO_CLASS_COUNT };
 const char *rto_class_text(enum rto_class class); /* "write", "read_strong", "read_weak" */
 enum rto_class rto_class_of(const struct history_op *op);
 

@@ -7,29 +7,8 @@
  * Without home rules, the evidence of a takeover is the history. */
 
 #include "chaos/verdict/check/availability/stops.h"
+#include "chaos/verdict/history/home_counts.h"
 #include "conflict/home.h"
-
-/* The writes of one class that one Region took for one home. */
-struct takeover_tally {
-    const char *table;
-    uint8_t class;        /* enum home_class */
-    uint8_t region, home; /* Region indexes; HOME_NO_RULE has no home */
-    uint64_t count, first_ns, last_ns;
-    uint64_t down_ns; /* FAILOVER, SETTLING: of their outage; 0: of several old ones */
-    uint64_t move;    /* AT_HOME: the version of the move that brought the items there; 0: none */
-};
-
-struct takeover_outage {
-    uint8_t home;
-    uint64_t down_ns, back_ns; /* back_ns 0: it did not end */
-    const char *table;         /* NULL: all */
-};
-
-struct takeover_counts {
-    struct takeover_tally *tallies;
-    uint32_t tally_count;
-    uint64_t partial; /* bits: Regions that may have taken more writes than their tallies tell */
-};
 
 struct takeover_time {
     bool measured;

@@ -7,7 +7,6 @@
 
 #include <inttypes.h>
 
-#include "chaos/verdict/report/facts.h"
 #include "conflict/base/array.h"
 
 enum { SAMPLES_MAX = 1 << 20, LOSSES_MAX = 4096, LEDGER_MAX = 1 << 23, ITEMS_MAX = 1 << 24 };
@@ -124,7 +123,8 @@ static const struct line_field event_fields[] = {
 static const struct line_field loss_fields[] = {
     {LINE_OF(evidence_loss, at_ns), .type = LINE_MOMENT, .required = true},
     {LINE_OF(evidence_loss, region), .type = LINE_REGION, .required = true},
-    {LINE_OF(evidence_loss, why), .type = LINE_NAME, .names = facts_disk_losses, .required = true},
+    {LINE_OF(evidence_loss, why), .type = LINE_NAME, .names = evidence_loss_names,
+     .required = true},
     {LINE_OF(evidence_loss, kept), .type = LINE_BOOL},
     {0},
 };

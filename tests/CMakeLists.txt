@@ -33,7 +33,7 @@ endfunction()
 set(programs tidemark tidemark-region tidemark-witness)
 set(programs_region_node region_leveldb tidemark-region tidemark-witness)
 set(programs_cli tidemark)
-set(programs_inject tidemark-disk)
+set(programs_fault tidemark-disk)
 function(add_to_room room target test source)
   if(NOT TARGET room_${room})
     add_custom_target(room_${room} DEPENDS ${programs})
@@ -119,9 +119,9 @@ if(CMAKE_CROSSCOMPILING_EMULATOR)
 endif()
 
 # These start the real programs, so they run among the live tests.
-add_dependencies(unit.chaos.inject tidemark-region tidemark-witness tidemark-disk)
+add_dependencies(unit.chaos.fault tidemark-region tidemark-witness tidemark-disk)
 foreach(stem cluster_test disks_test door_test leaders_test outage_test settings_test)
-  set_tests_properties(chaos/inject/${stem} PROPERTIES LABELS "live;features;asan;room_inject")
+  set_tests_properties(chaos/fault/${stem} PROPERTIES LABELS "live;features;asan;room_fault")
 endforeach()
 
 # tests/fuzz/fuzz_<subject>_<decoder>.c defines LLVMFuzzerTestOneInput. With TIDEMARK_FUZZ it becomes a fuzzer,

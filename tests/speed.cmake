@@ -23,8 +23,8 @@ endif()
 set(busy_files
     net/conn net/exchange net/h1 net/h1_head net/http net/loop net/tcp
     region/api/json/* region/api/request/destinations region/api/shape/large_json region/api/sigv4
-    region/process/driver/driver chaos/base/text/text_output chaos/verdict/report/note
-    tests/unit/chaos/verdict/check/threads_test tests/unit/chaos/verdict/history/lineage_ends_test
+    region/process/driver/driver chaos/base/text/text_output chaos/report/note
+    tests/unit/chaos/history/lineage_ends_test
     tests/unit/replicator/converge_test)
 if(TIDEMARK_OPTIMIZED)
   list(TRANSFORM busy_files APPEND .c)
@@ -51,10 +51,11 @@ endfunction()
 share_headers(<region/state/state.h> IN region_core)
 share_headers(<chaos/sim/core/cluster.h> IN sim)
 share_headers(<jansson.h> <region/op/op.h> IN region_api region_format dax)
-share_headers(<jansson.h> <math.h> <uv.h> IN net region_node os journal tables workload)
-share_headers(<jansson.h> <math.h> IN text scenario access)
-share_headers(<jansson.h> <math.h> <chaos/verdict/judge/outcome.h> IN judge report explore shares simulate)
-share_headers(<jansson.h> <math.h> <chaos/cluster/cluster.h> IN cluster postgresql aws inject control run search cli)
+share_headers(<jansson.h> <math.h> <uv.h> IN net region_node os journal tables template workload)
+share_headers(<jansson.h> <math.h> IN text scenario access evidence)
+share_headers(<jansson.h> <math.h> <chaos/checker/measure/outcome.h> IN judge report explore shares simulate)
+share_headers(<jansson.h> <math.h> <chaos/cluster/cluster.h> IN cluster postgresql service front_door sandbox aws fault
+              control run drill search cli)
 get_directory_property(unit_targets DIRECTORY tests DEFINITION unit_targets)
 share_headers(<jansson.h> <setjmp.h> <stdarg.h> <stddef.h> <cmocka.h> IN tests.lib ${unit_targets})
 

@@ -31,7 +31,8 @@ files() { # files EXTENSION...: of the tree, not of what was built or installed 
 }
 sources() { files c h | grep -v '^tests/'; }
 pure() { sources | grep -v '^region/process/' |
-    grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(verdict/(check|history)|explore|aws/dax/core))/'; }
+    grep -E '^(conflict|replicator|witness|region/[a-z]+|chaos/(history|checker|explore|aws/dax/core))/' |
+    grep -vE '^chaos/history/[a-z]+/'; }
 
 # ---- the rules; each prints file:line and what to do instead
 
@@ -74,7 +75,7 @@ rule_third_party() { # a library is known only where the design puts it
         sources | grep -vE "^($rooms)" | xargs grep -nE "^#include <($pattern)" |
             sed "s#\$#  (belongs in ${rooms//|/, })#"
     done <<'TABLE'
-uv\.h net/|region/process/|chaos/(base/os|workload|cluster|inject|control|run|cli)/|chaos/main
+uv\.h net/|region/process/|chaos/(base/os|workload|c[lo]|service|front_door|sandbox|fault|run|drill|main)
 nghttp2/ net/
 openssl/ net/|region/api/|region/process/|chaos/aws/kinesis/record_log
 http_parser\.h net/
@@ -84,7 +85,7 @@ protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensu
 (zstd|csv)\.h region/format/
 expat\.h chaos/run/explore/results
 xxhash\.h conflict/base/hash
-jansson region/(api|cloud|process)|chaos/(main|base|scen|tab|verdict/[jor]|expl|work|c[lo]|aws|inje|run|sim/s)
+jansson region/(api|cloud|process)|chaos/(main|base|s[ace]|t|history/.*/|checker/(m|j)|r|e|w|c[lo]|aws|f|d|sim/s)
 yaml\.h chaos/base/text/document
 cyaml/ region/process/
 TABLE
@@ -94,7 +95,8 @@ libraries_below() {
     case $1 in
     base) ;;
     conflict) echo base ;;
-    replicator | witness | check) echo base conflict ;;
+    replicator | witness | history) echo base conflict ;;
+    check) echo base conflict history ;;
     region_core) echo base conflict replicator witness ;;
     region_api) echo base conflict replicator witness region_core ;;
     region_format | dax) echo base conflict replicator witness region_core region_api ;;
@@ -103,7 +105,7 @@ libraries_below() {
 
 rule_symbols() { # what a pure library imports is pure: tests/tidy/symbols.txt
     local library below
-    for library in base conflict replicator witness region_core region_api region_format check dax; do
+    for library in base conflict replicator witness region_core region_api region_format history check dax; do
         [[ -f $build/lib$library.a ]] || continue
         {
             for below in "$library" $(libraries_below "$library"); do
@@ -127,7 +129,7 @@ rule_symbols() { # what a pure library imports is pure: tests/tidy/symbols.txt
 rule_upward() { # a call may only go down, too
     {
         echo may store_postgresql_{act,describe,open,readers} # the build chooses one of two engines
-        sources | grep -vE '^chaos/(inject/shim/|main)' | while read -r source; do
+        sources | grep -vE '^chaos/(fault/shim/|main)' | while read -r source; do
             printf '%s\n' "$build"/CMakeFiles/*.dir/"$source".o
         done | grep -vF '*' | xargs nm -A -g --format=posix | sed -E 's|^.*\.dir/(.*)\.o: |symbol \1 |'
     } | awk -v table="$here/tidy/rooms.txt" "$rooms"'
@@ -146,7 +148,7 @@ rule_upward() { # a call may only go down, too
 
 rule_globals() { # a pure library has no writable data: what varies is an argument
     local library
-    for library in base conflict replicator witness region_core region_api region_format check dax; do
+    for library in base conflict replicator witness region_core region_api region_format history check dax; do
         [[ -f $build/lib$library.a ]] || continue
         { grep '^writable:' "$here/tidy/symbols.txt"; objdump -t "$build/lib$library.a"; } |
             awk -v library=$library '

@@ -2,7 +2,7 @@
 #include "chaos/aws/arc.h"
 
 #include "chaos/base/text/text.h"
-#include "chaos/cluster/stack/stacks.h"
+#include "chaos/service/instances.h"
 
 #define SIGNING_NAME "route53-recovery-cluster"
 #define PANEL "arn:aws:route53-recovery-control::%s:controlpanel/tidemark"

@@ -159,7 +159,7 @@ struct aws_service {
     /* The body is a resource's Properties, with references resolved. The answer has "Ref" and the
      * attributes of Fn::GetAtt, and may have a "Note" for every load or a "Change" for this one. A
      * refusal becomes a note, and the resource is left out. Tables are made first.
-     * chaos/tables/sources/resources.c lists the types that are read. */
+     * chaos/template/resources.c lists the types that are read. */
     const struct aws_operation *resources;
     /* The ARN that a policy must allow, which the base releases. NULL: "*". */
     json_t *(*resource_of)(const struct aws_call *call);

@@ -9,8 +9,8 @@
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/cluster/door/door_observer.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/front_door/door_observer.h"
+#include "chaos/history/evidence/evidence.h"
 #include "region/api/users.h"
 
 static void tell(struct aws_region *region, enum aws_change change)

@@ -5,7 +5,7 @@
 
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
-#include "chaos/cluster/door/door_record.h"
+#include "chaos/front_door/door_record.h"
 #include "net/cors.h"
 #include "region/api/service.h"
 #include "region/api/sigv4.h"

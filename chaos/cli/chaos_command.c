@@ -17,9 +17,10 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/cluster/config/config_scenario.h"
 #include "chaos/cluster/render/render_notes.h"
+#include "chaos/drill/series.h"
+#include "chaos/report/report.h"
 #include "chaos/run/campaign/repeat.h"
 #include "chaos/run/campaign/worker.h"
-#include "chaos/run/compare/series.h"
 #include "chaos/run/named_values.h"
 #include "chaos/run/output_guard.h"
 #include "chaos/run/run.h"
@@ -27,7 +28,6 @@
 #include "chaos/run/sharded.h"
 #include "chaos/scenario/import/import.h"
 #include "chaos/scenario/shipped.h"
-#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
 enum { REPEAT_MAX = 10000, RUNS_KEPT_DEFAULT = 20, IMPORT_BYTES_MAX = SCENARIO_FILE_MAX };

@@ -2,7 +2,7 @@
 /* `tidemark compare` shows saved runs and drills in one table. */
 
 #include "chaos/cli/command_table.h"
-#include "chaos/run/compare/comparison.h"
+#include "chaos/drill/summary/comparison.h"
 #include "conflict/base/alloc.h"
 
 int compare_command(struct invocation *invocation)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Copies the Regions, the links and the home rules of a running cluster, for a drill. */
 
-#include "chaos/cli/drill.h"
+#include "chaos/cli/drill_command.h"
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/cluster/render/render_internal.h"

@@ -2,7 +2,7 @@
 /* Reads the section `drill` of a cluster's file. Its keys come from the table of options, so a new
  * option has its key at once. An option on the command line replaces all values of its key. */
 
-#include "chaos/cli/drill.h"
+#include "chaos/cli/drill_command.h"
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"

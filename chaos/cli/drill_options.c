@@ -2,7 +2,7 @@
 /* Lists the options of `tidemark drill`, reads them from the command line and from a file, and
  * checks their values. */
 
-#include "chaos/cli/drill.h"
+#include "chaos/cli/drill_command.h"
 
 #include <unistd.h>
 

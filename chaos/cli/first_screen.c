@@ -10,9 +10,9 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/render/render.h"
-#include "chaos/cluster/sandbox/sandbox.h"
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/control.h"
+#include "chaos/sandbox/sandbox.h"
+#include "chaos/service/instances.h"
 #include "conflict/base/alloc.h"
 
 /* Lists the user's files that the start depended on, each once. */

@@ -5,7 +5,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/cluster/render/render_internal.h"
 #include "chaos/control/forget.h"
-#include "chaos/verdict/report/note.h"
+#include "chaos/report/note.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

@@ -14,7 +14,7 @@
 #include "chaos/cli/thresholds.h"
 #include "chaos/cluster/render/render.h"
 #include "chaos/cluster/render/render_notes.h"
-#include "chaos/verdict/report/facts.h"
+#include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/crc32c.h"
 #include "region/api/json/json.h"

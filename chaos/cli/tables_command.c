@@ -10,7 +10,7 @@
 #include "chaos/cli/command_table.h"
 #include "chaos/tables/load.h"
 #include "chaos/tables/save.h"
-#include "chaos/tables/sources/sources.h"
+#include "chaos/template/sources.h"
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
 #include "region/api/client_proof.h"

@@ -82,7 +82,7 @@ struct region_process {
      * clock is ahead, and its settings. */
     const char *const *environment;
     json_t *resources;  /* chaos/aws/view owns it; may be NULL */
-    json_t *lag_faults; /* their rules (lag_rule.h); chaos/inject owns them; may be NULL */
+    json_t *lag_faults; /* their rules (lag_rule.h); chaos/fault owns them; may be NULL */
     struct clock clock;
     uint64_t clock_high_ms;   /* the latest time that it showed before a change */
     uint64_t clock_before_ms; /* what it showed before the last change */
@@ -183,8 +183,8 @@ struct cluster {
     uint64_t survey_began_ns;
     const char *closed_by; /* the id of a fault that a new Region would get around; NULL: none */
     struct stale_window stale_window;
-    struct sandbox *sandbox; /* chaos/cluster/sandbox; may be NULL */
-    struct stacks *stacks;   /* chaos/cluster/stack; NULL: the user has no service */
+    struct sandbox *sandbox; /* chaos/sandbox; may be NULL */
+    struct stacks *stacks;   /* chaos/service; NULL: the user has no service */
     void (*update_stacks)(
         struct stacks *stacks);       /* when a Region is killed, or changes its state */
     struct aws_hooks *aws;            /* may be NULL */

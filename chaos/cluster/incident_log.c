@@ -5,7 +5,7 @@
 #include <time.h>
 
 #include "chaos/cluster/cluster.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 
 enum { MS_NS = 1000000, SECOND_NS = 1000 * MS_NS, STEP_NS_MIN = 10 * MS_NS };
 enum { CHAIN_MAX = 8 }; /* of proxies; a longer chain counts as one that leads to the cluster */

@@ -4,7 +4,7 @@
 
 /* Records the incidents of a running cluster (incident.h), for live reports and runs. */
 
-#include "chaos/verdict/history/incident.h"
+#include "chaos/history/incident.h"
 
 struct cluster;
 struct region_process;

@@ -6,7 +6,7 @@
 
 #include <uthash.h>
 
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

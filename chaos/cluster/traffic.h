@@ -10,8 +10,8 @@
 
 #include <jansson.h>
 
+#include "chaos/checker/recovery/rto.h"
 #include "chaos/cluster/status/status.h"
-#include "chaos/verdict/check/availability/rto.h"
 
 enum {
     TRAFFIC_SECONDS_MAX = 900,

@@ -5,7 +5,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/cluster/render/render.h"
-#include "chaos/verdict/report/note.h"
+#include "chaos/report/note.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -14,7 +14,7 @@
 #include "chaos/base/text/table_name.h"
 #include "chaos/cluster/baseline.h"
 #include "chaos/cluster/cluster.h"
-#include "chaos/inject/commands.h"
+#include "chaos/fault/commands.h"
 #include "net/server.h"
 
 enum { CONTROL_PATH_MAX = 6, CONTROL_SEGMENT_MAX = 256 };

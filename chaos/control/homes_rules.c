@@ -8,7 +8,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/cluster.h"
-#include "chaos/verdict/report/note.h"
+#include "chaos/report/note.h"
 #include "conflict/base/array.h"
 #include "region/api/harness/home_json.h"
 

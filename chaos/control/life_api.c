@@ -8,9 +8,9 @@
 
 #include "chaos/base/os/identity.h"
 #include "chaos/base/text/file.h"
-#include "chaos/cluster/door/door_route.h"
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/routes.h"
+#include "chaos/front_door/door_route.h"
+#include "chaos/service/instances.h"
 
 /* A store that has met a full disk needs about this much before it takes writes again. */
 enum { FREE_BYTES_MIN = 10 * 1024 * 1024 };

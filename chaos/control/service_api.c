@@ -2,8 +2,8 @@
 /* Serves the routes of the user's service. None of them reads a body, so none can name a command or
  * an address. */
 
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/routes.h"
+#include "chaos/service/instances.h"
 #include "conflict/base/alloc.h"
 
 /* NULL: the request has been refused. */

@@ -8,9 +8,9 @@
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/cluster.h"
 #include "chaos/cluster/region_call.h"
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/control/routes.h"
+#include "chaos/service/instances.h"
 #include "conflict/base/alloc.h"
 
 enum { STATUS_MS = 1000, USER_SECONDS_DEFAULT = 60 };

@@ -10,7 +10,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/control/routes.h"
 #include "chaos/tables/load.h"
-#include "chaos/tables/sources/sources.h"
+#include "chaos/template/sources.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/item/item.h"

@@ -6,7 +6,7 @@
 
 #include <strings.h>
 
-#include "chaos/cluster/stack/stacks.h"
+#include "chaos/service/instances.h"
 #include "net/http.h"
 
 uint16_t upstream_switch_port(const struct cluster *cluster)

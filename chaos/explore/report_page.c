@@ -4,7 +4,7 @@
 
 #include "chaos/explore/report_internal.h"
 #include "chaos/explore/trace.h"
-#include "chaos/verdict/report/html/page.h"
+#include "chaos/report/html/page.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

@@ -15,7 +15,7 @@ foreach(program ${programs})
 endforeach()
 
 install(DIRECTORY chaos/scenario/shipped/ DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark/scenarios)
-install(FILES chaos/scenario/scenario.schema.json chaos/verdict/report/result.schema.json
+install(FILES chaos/scenario/scenario.schema.json chaos/report/files/result.schema.json
         DESTINATION ${CMAKE_INSTALL_DATADIR}/tidemark/schemas)
 
 # The units name their programs without a path, so systemd finds them under /usr and /usr/local. Nothing enables them.

@@ -7,8 +7,9 @@
 # faster.
 set(hot_files
     "^(conflict|replicator|witness|net|region)/"
-    "^chaos/verdict/(history|check|journal|operations)/"
-    "^chaos/cluster/(door|proxy)/"
+    "^chaos/history/(journal/|operations/)?[^/]+$"
+    "^chaos/checker/(consistency/|lost_writes/|recovery/|verdict|excerpt)"
+    "^chaos/(front_door|cluster/proxy)/"
     "^chaos/sim/core/"
     "\\.pb-c\\.c$")
 set(never_hot # settings of tables, membership, backups, files, CloudWatch's queries, and the Region's own routes
@@ -19,7 +20,8 @@ set(never_hot # settings of tables, membership, backups, files, CloudWatch's que
     "^region/process/(admin/admin|base/config|s3/)"
     "main\\.c$")
 # These get -Og, and other libraries -O1.
-set(mostly_waiting os cluster control run inject postgresql scenario tables access shares simulate search cli)
+set(mostly_waiting os cluster service front_door sandbox control run drill fault postgresql scenario tables template
+                   access shares simulate search cli)
 list(JOIN hot_files "|" hot_files)
 list(JOIN never_hot "|" never_hot)
 
@@ -43,7 +45,7 @@ foreach(target ${targets})
 endforeach()
 
 # Parsing these headers takes a fifth of the time of a file in the harness.
-foreach(target cluster aws control run inject cli)
+foreach(target cluster front_door aws control run fault drill cli)
   target_precompile_headers(${target} PRIVATE <argp.h> <inttypes.h> <jansson.h> <stdio.h> <stdlib.h> <string.h>
                             <chaos/cluster/cluster.h>)
 endforeach()

@@ -17,7 +17,7 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
-#include "chaos/inject/undo.h"
+#include "chaos/fault/undo.h"
 #include "conflict/base/alloc.h"
 
 enum { HOLDER_MAX = 4400 };

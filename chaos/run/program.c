@@ -11,9 +11,9 @@
 #include "chaos/base/os/program_output.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/history/journal/writer.h"
+#include "chaos/report/note.h"
 #include "chaos/run/run_internal.h"
-#include "chaos/verdict/journal/writer.h"
-#include "chaos/verdict/report/note.h"
 #include "conflict/base/alloc.h"
 
 enum { SILENCE_S = 10 };

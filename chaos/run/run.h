@@ -13,8 +13,8 @@
 
 #include <stdbool.h>
 
+#include "chaos/checker/measure/outcome.h"
 #include "chaos/run/campaign/publish.h"
-#include "chaos/verdict/judge/outcome.h"
 
 #define RUN_SETUP_LOG_NAME "setup.log"
 #define RUN_CHECK_LOG_NAME "check.log"

@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A drill checks its set-up before its outage. A wrong set-up would otherwise cost a minute for
  * each outage, and the verdict would blame the program. This file only decides when to stop.
- * summary_setup.c in chaos/verdict/report/ says what was seen. */
+ * summary_setup.c in chaos/report/ says what was seen. */
 
 #include "chaos/base/text/text.h"
-#include "chaos/cluster/sandbox/sandbox.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/run/run_internal.h"
+#include "chaos/sandbox/sandbox.h"
 #include "conflict/base/alloc.h"
 
 /* A run stops this long after the first failure, if failures went on in the second half of it. */

@@ -9,8 +9,8 @@
 
 #include "chaos/base/os/program_output.h"
 #include "chaos/base/text/text.h"
+#include "chaos/report/report.h"
 #include "chaos/run/run_internal.h"
-#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
 /* By the phase's number, because its name may be any text. */

@@ -3,7 +3,7 @@
 
 #include <math.h>
 
-#include "chaos/verdict/judge/measure.h"
+#include "chaos/checker/measure/measure.h"
 
 static bool figure_of(const struct traffic_counts *sum, uint8_t metric, double *ret)
 {

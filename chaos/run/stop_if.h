@@ -6,8 +6,8 @@
  * condition has held for long enough. */
 
 #include "chaos/cluster/traffic.h"
+#include "chaos/history/evidence/evidence.h"
 #include "chaos/scenario/engine.h"
-#include "chaos/verdict/judge/evidence.h"
 
 /* Fills load->stop_if, and reads load->program_ended. `traffic` is NULL for a built-in workload. */
 void stop_if_measure(const struct evidence *evidence, const struct traffic *traffic,

@@ -4,11 +4,11 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/aws/lambda/lambda.h"
-#include "chaos/cluster/door/door_endpoint.h"
 #include "chaos/cluster/traffic.h"
+#include "chaos/front_door/door_endpoint.h"
+#include "chaos/history/items.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/run/stop_if.h"
-#include "chaos/verdict/history/items.h"
 
 /* ---- Observing ---- */
 

@@ -9,9 +9,9 @@
 
 #include "chaos/base/os/program_output.h"
 #include "chaos/base/text/text.h"
+#include "chaos/history/journal/writer.h"
+#include "chaos/report/report.h"
 #include "chaos/run/run_internal.h"
-#include "chaos/verdict/journal/writer.h"
-#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 
 static char *new_log_path(const struct run *run)

@@ -3,7 +3,7 @@
 #define SCENARIO_ACTIVE_FAULTS_H
 
 /* Works out the state that overlapping faults ask of each Region and link. The two back ends,
- * chaos/inject and chaos/sim/scenario, make their cluster match that state. This module is pure:
+ * chaos/fault and chaos/sim/scenario, make their cluster match that state. This module is pure:
  * a back end owns the faults and the timers, says which processes run, and reports the signs of
  * each fault's effect.
  *

@@ -84,7 +84,7 @@ enum engine_action_kind {
     ACTION_DRAIN,       /* stop the clients, the step and the service for good */
     ACTION_SETTLE,      /* the wait for equal replicas begins */
     ACTION_FINISH,      /* the last action; read the items, unless the run has failed */
-    /* These only go into the evidence (verdict/judge/evidence_course.h). */
+    /* These only go into the evidence (history/evidence/evidence_course.h). */
     ACTION_END_PHASE, /* `timed_out` */
     ACTION_STOP_IF,   /* the condition `text` has ended the phases */
     ACTION_FAIL,      /* the run has failed because of `text`, with `detail` */

@@ -9,9 +9,9 @@
  *   flags     BY_REGION: a limit may name a Region and a class of requests.
  *             BY_TABLE: a limit may name a table.
  *             TIMING: a broken limit is only too slow (exit code 4).
- *   form      run, keyed or live: the function's signature (chaos/verdict/judge/measure.h).
+ *   form      run, keyed or live: the function's signature (chaos/checker/measure/measure.h).
  *             `stop_if` can limit those that are live.
- *   function  measure_of_FUNCTION in chaos/verdict/judge measures it.
+ *   function  measure_of_FUNCTION in chaos/checker/measure measures it.
  *   runs      the runs that have the figure, and the refusal for the others (metric.c).
  *   help      its description in the schema and on the page.
  *   .option   optional: the option of `report` or `drill` that limits it. If rows share an

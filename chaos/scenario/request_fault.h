@@ -3,7 +3,7 @@
 #define SCENARIO_REQUEST_FAULT_H
 
 /* Lists the faults that strike one call of a program. Each is something that AWS may do. The front
- * door carries them out (chaos/cluster/door/door_faults.h), and `tidemark explore` searches them.
+ * door carries them out (chaos/front_door/door_faults.h), and `tidemark explore` searches them.
  */
 
 #include "conflict/base/bytes.h"

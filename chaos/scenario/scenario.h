@@ -293,7 +293,7 @@ struct scenario_fault {
 uint32_t scenario_fault_percent(const struct scenario_fault *fault);
 /* The operations that it names; empty: all. */
 struct op_set scenario_fault_operations(const struct scenario_fault *spec);
-/* Whether only the front door applies it (chaos/cluster/door/door_degrade.h). */
+/* Whether only the front door applies it (chaos/front_door/door_degrade.h). */
 bool scenario_fault_degrades(const struct scenario_fault *spec);
 /* Whether it acts on one table alone, and has no effect without it. */
 bool scenario_fault_needs_table(const struct scenario_fault *spec);

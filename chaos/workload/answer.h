@@ -11,7 +11,7 @@
 
 #include <jansson.h>
 
-#include "chaos/verdict/history/history.h"
+#include "chaos/history/history.h"
 #include "net/client.h"
 
 #define ANSWER_STRANGE UINT64_MAX

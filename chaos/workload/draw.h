@@ -14,8 +14,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/history/history.h"
 #include "chaos/scenario/scenario.h"
-#include "chaos/verdict/history/history.h"
 #include "chaos/workload/zipf.h"
 
 enum {

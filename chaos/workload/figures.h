@@ -5,7 +5,7 @@
 /* How the load fares just now, for live lines: counts, and latencies in buckets of a sixteenth of a
  * power of two. The history has it all exactly; this has a bound. Pure. */
 
-#include "chaos/verdict/history/history.h"
+#include "chaos/history/history.h"
 
 enum { FIGURES_BUCKETS = 64 * 16 };
 

@@ -14,8 +14,8 @@
 
 #include <stdbool.h>
 
+#include "chaos/history/history.h"
 #include "chaos/scenario/scenario.h"
-#include "chaos/verdict/history/history.h"
 
 #define REQUEST_TABLE SCENARIO_TABLE /* table 0 of the history */
 #define REQUEST_PROTOCOL "DynamoDB_20120810."

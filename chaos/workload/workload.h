@@ -13,9 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/checker/consistency/converge.h"
+#include "chaos/history/history.h"
 #include "chaos/scenario/scenario.h"
-#include "chaos/verdict/check/converge.h"
-#include "chaos/verdict/history/history.h"
 #include "net/client.h"
 #include "net/loop.h"
 

@@ -4,9 +4,9 @@
  * of work.h, and that row must be accepted. As a body, they hold the ids that a plain search finds.
  */
 
-#include "chaos/verdict/journal/block.h"
-#include "chaos/verdict/journal/line.h"
-#include "chaos/verdict/journal/tally.h"
+#include "chaos/history/journal/block.h"
+#include "chaos/history/journal/line.h"
+#include "chaos/history/journal/tally.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/journal_listed.h"

@@ -2,7 +2,7 @@
 /* Any bytes as a line of journal.ndjson.gz. What is accepted is written, and that text is read and
  * written again unchanged. */
 
-#include "chaos/verdict/journal/line.h"
+#include "chaos/history/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/journal_listed.h"

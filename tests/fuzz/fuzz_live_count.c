@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Any bytes as the request, the refusal and the tail that the door's counters read. */
 
-#include "chaos/cluster/door/door_record.h"
+#include "chaos/front_door/door_record.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,7 +4,7 @@
 
 #include "chaos/cluster/status/ledger_pairs.h"
 #include "chaos/cluster/status/replica_compare.h"
-#include "chaos/verdict/journal/line.h"
+#include "chaos/history/journal/line.h"
 #include "conflict/base/check.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *at, size_t len);

@@ -2,8 +2,8 @@
 /* A program's file of operations from arbitrary bytes. The operations that are read have bounds in
  * the right order. */
 
-#include "chaos/verdict/operations/operation_reader.h"
-#include "chaos/verdict/operations/recovery.h"
+#include "chaos/checker/recovery/recovery.h"
+#include "chaos/history/operations/operation_reader.h"
 #include "conflict/base/array.h"
 
 #define SECOND_NS UINT64_C(1000000000)

@@ -3,9 +3,9 @@
  * requests. The judge and the reports must come to an end all the same. Each six bytes are one
  * request, and the text after a line break is the body of those without an answer. */
 
-#include "chaos/verdict/journal/line.h"
-#include "chaos/verdict/report/record/intake.h"
-#include "chaos/verdict/report/report.h"
+#include "chaos/history/journal/line.h"
+#include "chaos/history/record/intake.h"
+#include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/notes.h"

@@ -3,8 +3,8 @@
  * and saved again to the same lines. Lines that begin with {"kind" are of the history, and those
  * with {"start_ns" are users' operations. The others are events, or remains after an empty line. */
 
-#include "chaos/verdict/report/record/saved.h"
-#include "chaos/verdict/report/report.h"
+#include "chaos/history/record/saved.h"
+#include "chaos/report/report.h"
 #include "conflict/base/check.h"
 #include "tests/lib/report/notes.h"
 

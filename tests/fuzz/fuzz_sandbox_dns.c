@@ -3,7 +3,7 @@
  * repeats its question, and is never taken for a query. */
 
 #include "chaos/cluster/aws_names.h"
-#include "chaos/cluster/sandbox/dns.h"
+#include "chaos/sandbox/dns.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -2,8 +2,8 @@
 /* A file of tables. Any text is refused with a message, or gives plans that passed their checks.
  * The same holds for its routing. */
 
-#include "chaos/tables/route53_routing.h"
-#include "chaos/tables/sources/table_file.h"
+#include "chaos/template/route53_routing.h"
+#include "chaos/template/table_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

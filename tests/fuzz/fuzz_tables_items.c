@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "chaos/tables/item_reader.h"
-#include "chaos/tables/sources/table_file.h"
+#include "chaos/template/table_file.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "region/item/item.h"

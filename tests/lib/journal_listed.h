@@ -4,7 +4,7 @@
 
 /* Rows as lines, in a cluster whose Region us-east-1 has a table "t" with the key "pk". */
 
-#include "chaos/verdict/journal/listing.h"
+#include "chaos/history/journal/listing.h"
 #include "conflict/base/alloc.h"
 
 static inline void listed_add_table(struct journal_history *builder)

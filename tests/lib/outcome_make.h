@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "chaos/verdict/judge/outcome.h"
+#include "chaos/checker/measure/outcome.h"
 #include "tests/lib/report/notes.h"
 
 #define SECOND_NS UINT64_C(1000000000)

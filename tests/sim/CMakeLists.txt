@@ -43,7 +43,7 @@ add_sim_test(sim_tool_twice few_seeds tidemark sim --twice --seeds 10)
 # are shared with the sound rooms. A new bug changes plant.h, and so the files are sorted again.
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/conflict/base/plant.h)
 set(planted_sources)
-foreach(room base conflict replicator witness region_core check sim)
+foreach(room base conflict replicator witness region_core history check sim)
   get_target_property(room_sources ${room} SOURCES)
   list(FILTER room_sources EXCLUDE REGEX "pb-c\\.c$")
   set(compiled_again "^$")
@@ -60,7 +60,7 @@ add_library(planted STATIC ${planted_sources})
 target_compile_definitions(planted PUBLIC TIDEMARK_PLANTED)
 target_include_directories(planted SYSTEM PUBLIC ${CMAKE_BINARY_DIR}/proto)
 target_link_libraries(planted PUBLIC PkgConfig::PROTOBUF_C m)
-add_dependencies(planted base conflict replicator witness region_core check sim)
+add_dependencies(planted base conflict replicator witness region_core history check sim)
 add_executable(sim_planted sim_main.c seeds.c)
 target_link_libraries(sim_planted planted)
 add_executable(sim_consensus_planted sim_consensus_main.c seeds.c)
@@ -124,8 +124,8 @@ endif()
 # The programs with the bugs, in a directory of their own, where they find each other: `--plant BUG` goes from
 # tidemark to each Region. All of the planted rooms are linked, so that nothing is taken from the sound ones.
 set(planted_bin ${CMAKE_BINARY_DIR}/planted)
-set(planted_harness chaos/main.c chaos/cluster/region_spawn.c chaos/cluster/door/door.c chaos/cluster/door/door_record.c
-    chaos/cluster/door/door_forward.c chaos/run/sharded.c chaos/verdict/check/tracing_logs.c chaos/verdict/history/versions.c
+set(planted_harness chaos/main.c chaos/cluster/region_spawn.c chaos/front_door/door.c chaos/front_door/door_record.c
+    chaos/front_door/door_forward.c chaos/run/sharded.c chaos/checker/lost_writes/tracing_logs.c chaos/history/versions.c
     conflict/base/plant.c)
 list(TRANSFORM planted_harness PREPEND ${CMAKE_SOURCE_DIR}/)
 add_executable(planted_tidemark ${planted_harness})

@@ -6,8 +6,8 @@
  * the same reason a row begins when its frame has come, and no answer waits for DAX's rereading. */
 
 #include "chaos/aws/dax/signature.h"
-#include "chaos/cluster/door/door_guest.h"
 #include "chaos/cluster/status/status.h"
+#include "chaos/front_door/door_guest.h"
 #include "net/loop.h"
 #include "net/tcp.h"
 #include "net/tls/tls.h"

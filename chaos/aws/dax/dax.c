@@ -9,8 +9,8 @@
 #include "chaos/aws/dax/groups.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/cluster/door/door_guest.h"
-#include "chaos/cluster/sandbox/sandbox.h"
+#include "chaos/front_door/door_guest.h"
+#include "chaos/sandbox/sandbox.h"
 #include "net/tls/tls.h"
 
 enum { FIRST_PORT = 8111 };

@@ -6,7 +6,7 @@
 #include "chaos/aws/kinesis/kinesis_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/cluster/door/door_observer.h"
+#include "chaos/front_door/door_observer.h"
 #include "net/client.h"
 
 enum { POLL_MS = 100, RETRY_MS = 500, OUTSIDE_MS_MAX = 10000, TALLIES_MAX = 1000 };

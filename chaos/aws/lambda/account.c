@@ -3,7 +3,7 @@
 
 #include "chaos/aws/lambda/lambda_internal.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 #define ALL_REGIONS UINT64_MAX
 #define FRESH_NS UINT64_C(5000000000) /* for GET /v1/triggers, which waits for nothing */

@@ -5,7 +5,7 @@
 
 #include "chaos/aws/lambda/filter.h"
 #include "chaos/aws/lambda/lambda_internal.h"
-#include "chaos/cluster/door/door_observer.h"
+#include "chaos/front_door/door_observer.h"
 
 _Static_assert((int)CLUSTER_MAX <= (int)CHANGE_REGIONS_MAX, "the tally has room for all Regions");
 

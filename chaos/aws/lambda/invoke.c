@@ -4,7 +4,7 @@
 #include "chaos/aws/lambda/lambda_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/cluster/sandbox/sandbox.h"
+#include "chaos/sandbox/sandbox.h"
 #include "region/api/sigv4.h"
 
 enum { ANSWER_SHOWN_MAX = 200 };

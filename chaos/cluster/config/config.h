@@ -12,7 +12,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/sandbox_settings.h"
 #include "chaos/scenario/service.h"
-#include "chaos/tables/sources/sources.h"
+#include "chaos/template/sources.h"
 #include "conflict/base/bytes.h"
 #include "conflict/region_id.h"
 #include "conflict/version.h"

@@ -5,7 +5,7 @@
 #include "chaos/cluster/config/config.h"
 
 #include "chaos/base/os/terminal.h"
-#include "chaos/tables/route53_routing.h"
+#include "chaos/template/route53_routing.h"
 #include "conflict/base/alloc.h"
 
 json_t *config_read_routing(const struct routing_request *request, struct buf *error)

@@ -5,7 +5,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/render/render_internal.h"
-#include "chaos/verdict/report/lost.h"
+#include "chaos/report/lost.h"
 #include "conflict/base/alloc.h"
 #include "region/api/json/json.h"
 

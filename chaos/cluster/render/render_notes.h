@@ -4,7 +4,7 @@
 
 /* Prints a report to standard output, with colours on a terminal. */
 
-#include "chaos/verdict/report/report.h"
+#include "chaos/report/report.h"
 
 void render_print_notes(const json_t *notes, struct note_style style);
 void render_print_outcome(const struct outcome *outcome, const char *name, bool brief);

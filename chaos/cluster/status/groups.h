@@ -7,7 +7,7 @@
  * from /tidemark/status, and a simulated cluster's straight from its cores. */
 
 #include "chaos/cluster/status/status.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 struct groups_member {
     const struct region_status *status; /* only `groups` is read; NULL: it has not reported */

@@ -3,8 +3,8 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/table_name.h"
-#include "chaos/verdict/history/items.h"
-#include "chaos/verdict/journal/line.h"
+#include "chaos/history/items.h"
+#include "chaos/history/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hex.h"
 #include "conflict/hlc.h"

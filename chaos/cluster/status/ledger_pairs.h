@@ -7,7 +7,7 @@
 
 #include <jansson.h>
 
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 struct ledger_pairs {
     struct buf rows; /* struct final_conflict; their texts are in the evidence's arena */

@@ -4,7 +4,7 @@
 #include <jansson.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/verdict/check/converge.h"
+#include "chaos/checker/consistency/converge.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"

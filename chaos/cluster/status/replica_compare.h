@@ -9,7 +9,7 @@
  * A second pass looks for zombies: it merges the pages with the digests that the first pass kept.
  * The comparison does no I/O; listing.c fetches the pages that it wants. */
 
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 enum { REPLICA_COMPARE_WRONG_MAX = 1000 }; /* items that the scans name */
 

@@ -7,7 +7,7 @@
 #include "chaos/cluster/status/replica_history.h"
 
 #include "chaos/cluster/status/status.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/check.h"
 
 void replica_history_init(struct replica_history *replicas, const struct scenario *scenario)

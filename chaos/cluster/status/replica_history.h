@@ -25,7 +25,7 @@
 #include <uthash.h>
 
 #include "chaos/cluster/status/status.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 #include "conflict/version.h"
 
 enum { REPLICA_HISTORY_BYTES_MAX = 256 << 20 };

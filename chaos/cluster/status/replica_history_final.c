@@ -2,7 +2,7 @@
 /* Finds a table's survivors and joins their log numbers, for replica_history_conclude. */
 #include "chaos/cluster/status/replica_history.h"
 
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/check.h"
 #include "witness/consensus.h"
 

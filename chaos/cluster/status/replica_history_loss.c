@@ -7,7 +7,7 @@
 
 #include <inttypes.h>
 
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/check.h"
 
 /* How many writes of one log the vector covers. */

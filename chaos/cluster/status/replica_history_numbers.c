@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "chaos/cluster/status/replica_history.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 
 /* ---- Reading an answer ---- */
 

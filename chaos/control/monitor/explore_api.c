@@ -5,13 +5,13 @@
 
 #include "chaos/base/os/handle.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/cluster/door/door_faults.h"
 #include "chaos/cluster/positions_wait.h"
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/routes.h"
 #include "chaos/explore/report.h"
 #include "chaos/explore/search.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/front_door/door_faults.h"
+#include "chaos/history/items.h"
+#include "chaos/service/instances.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -6,8 +6,8 @@
  * that the command and the helpers are only loops that run a program. A cluster has one search at a
  * time. The search outlasts resets. */
 
-#include "chaos/cluster/door/door.h"
 #include "chaos/control/control.h"
+#include "chaos/front_door/door.h"
 
 struct explore_api *explore_api_open(struct control *control, struct door *door);
 /* After baseline_stop, and before the door closes. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps each fault until chaos/inject has restored its targets. Requests wait, and are looked at
+/* Keeps each fault until chaos/fault has restored its targets. Requests wait, and are looked at
  * after each tick: a POST until its fault holds or is over, a DELETE until its faults are over.
  * POST /v1/heal ends the faults of all routes, and waits until the Regions serve.
  * A reset closes this module and opens it anew. A fault with `keep` begins again then. */

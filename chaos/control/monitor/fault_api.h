@@ -2,7 +2,7 @@
 #ifndef CONTROL_MONITOR_FAULT_API_H
 #define CONTROL_MONITOR_FAULT_API_H
 
-/* Serves /v1/faults and /v1/heal. The reader of scenarios checks each fault and chaos/inject
+/* Serves /v1/faults and /v1/heal. The reader of scenarios checks each fault and chaos/fault
  * carries it out, so this module has no code for any one verb. */
 
 #include "chaos/control/control.h"

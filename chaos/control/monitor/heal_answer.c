@@ -6,8 +6,8 @@
 #include "chaos/aws/kms/kms.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/positions_wait.h"
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/control/routes.h"
+#include "chaos/service/instances.h"
 
 enum { CATCH_UP_MS_MAX = 10000 };
 

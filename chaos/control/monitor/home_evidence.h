@@ -6,7 +6,7 @@
  * their strays and late writes, the rules that no write has matched, and the moves and outages. */
 
 #include "chaos/control/monitor/home_poll.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 /* Converts a time of the machine. 0 stays 0, and a time before the span becomes its beginning. */
 uint64_t home_evidence_moment(const struct evidence *evidence, uint64_t wall_ms);

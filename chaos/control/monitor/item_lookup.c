@@ -9,7 +9,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/control/homes_sum.h"
 #include "chaos/control/monitor/item_reads.h"
-#include "chaos/verdict/journal/line.h"
+#include "chaos/history/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "region/api/harness/item_page.h"
 #include "region/api/json/json.h"

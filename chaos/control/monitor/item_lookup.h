@@ -9,7 +9,7 @@
 #include "chaos/cluster/region_call.h"
 #include "chaos/cluster/status/replica_history.h"
 #include "chaos/control/control.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 struct item_copy {
     bool answered;

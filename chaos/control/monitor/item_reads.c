@@ -3,10 +3,10 @@
 
 #include "chaos/control/monitor/item_reads.h"
 
+#include "chaos/checker/judge.h"
 #include "chaos/cluster/region_call.h"
-#include "chaos/verdict/history/items.h"
-#include "chaos/verdict/journal/line.h"
-#include "chaos/verdict/judge/judge.h"
+#include "chaos/history/items.h"
+#include "chaos/history/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/hex.h"

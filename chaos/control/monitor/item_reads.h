@@ -6,7 +6,7 @@
  * their table. An item counts as read only if all of these Regions have answered. */
 
 #include "chaos/cluster/cluster.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 
 enum { LOOK_ITEMS_MAX = 100000, LOOK_MS_MAX = 10000 };
 

@@ -9,7 +9,7 @@
 #include <stdbool.h>
 
 #include "chaos/cluster/cluster.h"
-#include "chaos/verdict/judge/evidence.h"
+#include "chaos/history/evidence/evidence.h"
 #include "chaos/workload/workload.h"
 
 struct ledger_reading;

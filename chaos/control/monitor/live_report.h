@@ -7,10 +7,10 @@
  * collects fresh evidence and gives it to the judge of chaos runs, on a worker thread. It also
  * serves /v1/journal, /v1/item and /v1/operations. */
 
-#include "chaos/cluster/door/door.h"
 #include "chaos/control/control.h"
 #include "chaos/control/monitor/watch.h"
-#include "chaos/verdict/operations/operation_inbox.h"
+#include "chaos/front_door/door.h"
+#include "chaos/history/operations/operation_inbox.h"
 
 enum { ITEM_WRITES_DEFAULT = 50, ITEM_WRITES_MAX = 1000 }; /* that /v1/item lists */
 

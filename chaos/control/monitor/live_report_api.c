@@ -9,7 +9,7 @@
 
 #include "chaos/base/text/value.h"
 #include "chaos/control/monitor/live_report_internal.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "net/query.h"
 

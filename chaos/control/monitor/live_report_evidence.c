@@ -6,11 +6,11 @@
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/cluster/sandbox/sandbox.h"
-#include "chaos/cluster/stack/stacks.h"
 #include "chaos/cluster/status/status.h"
 #include "chaos/control/monitor/live_report_internal.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
+#include "chaos/sandbox/sandbox.h"
+#include "chaos/service/instances.h"
 #include "conflict/base/alloc.h"
 
 /* ---- The timeline ---- */

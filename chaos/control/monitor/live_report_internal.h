@@ -9,9 +9,9 @@
 #include <stdatomic.h>
 
 #include "chaos/base/text/text_output.h"
+#include "chaos/checker/measure/outcome.h"
 #include "chaos/control/monitor/live_report.h"
-#include "chaos/verdict/judge/outcome.h"
-#include "chaos/verdict/report/overview.h"
+#include "chaos/report/summary/overview.h"
 
 #define LIVE_REPORT_MS_NS UINT64_C(1000000)
 
@@ -56,7 +56,7 @@ struct live_report_job {
     uint32_t loss_count;
     /* The requests that hung at the front door when the Regions were asked, and later those under
      * way when the items had been read. These are entries of a block
-     * (chaos/verdict/journal/block.h). */
+     * (chaos/history/journal/block.h). */
     struct buf unanswered;
     bool writes_under_way;     /* as in struct evidence */
     uint64_t zero_ns, zero_ms; /* from which the journal's lines count: the record's beginning */

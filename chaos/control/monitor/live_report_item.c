@@ -4,13 +4,13 @@
  * command and the console. */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/checker/measure/measure.h"
 #include "chaos/control/monitor/item_lookup.h"
 #include "chaos/control/monitor/live_report_internal.h"
-#include "chaos/verdict/history/items.h"
-#include "chaos/verdict/judge/measure.h"
-#include "chaos/verdict/report/facts.h"
-#include "chaos/verdict/report/lost.h"
-#include "chaos/verdict/report/report.h"
+#include "chaos/history/items.h"
+#include "chaos/report/facts.h"
+#include "chaos/report/lost.h"
+#include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/version_text.h"
 #include "region/api/json/json.h"

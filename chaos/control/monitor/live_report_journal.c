@@ -6,9 +6,9 @@
 #include <inttypes.h>
 
 #include "chaos/control/monitor/live_report_internal.h"
-#include "chaos/verdict/journal/block.h"
-#include "chaos/verdict/journal/reader.h"
-#include "chaos/verdict/report/record/intake.h"
+#include "chaos/history/journal/block.h"
+#include "chaos/history/journal/reader.h"
+#include "chaos/history/record/intake.h"
 #include "conflict/base/alloc.h"
 #include "region/item/item_json.h"
 

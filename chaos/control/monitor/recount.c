@@ -8,7 +8,7 @@
 
 #include "chaos/cluster/region_call.h"
 #include "chaos/cluster/store_reader.h"
-#include "chaos/inject/disk.h"
+#include "chaos/fault/disk.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

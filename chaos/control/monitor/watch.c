@@ -14,7 +14,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/control/monitor/watch_internal.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"

@@ -4,7 +4,7 @@
 
 #include "chaos/base/os/handle.h"
 #include "chaos/control/monitor/watch_internal.h"
-#include "chaos/verdict/judge/risk_history.h"
+#include "chaos/history/evidence/risk_history.h"
 #include "conflict/base/alloc.h"
 
 enum { READ_MS = 100 };

@@ -7,7 +7,7 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
 

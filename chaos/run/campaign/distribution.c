@@ -2,7 +2,7 @@
 
 #include "chaos/run/campaign/distribution.h"
 
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/array.h"
 
 enum { SKEW = 30 }; /* of the greatest value to the median, from which on bins grow */

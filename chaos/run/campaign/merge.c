@@ -7,10 +7,10 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/report/report.h"
 #include "chaos/run/campaign/folder.h"
 #include "chaos/run/campaign/present.h"
 #include "chaos/run/campaign/worker.h"
-#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

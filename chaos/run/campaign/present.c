@@ -7,8 +7,8 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/verdict/judge/measure.h"
-#include "chaos/verdict/report/facts.h"
+#include "chaos/checker/measure/measure.h"
+#include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

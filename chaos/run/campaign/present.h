@@ -4,8 +4,8 @@
 
 /* A concluded campaign for the terminal, as JSON, as JUnit's XML and as a page. Pure. */
 
+#include "chaos/report/html/page.h"
 #include "chaos/run/campaign/campaign.h"
-#include "chaos/verdict/report/html/page.h"
 
 /* How `merge` knows its own files of an earlier time: each has this near its beginning. */
 #define PRESENT_PAGE_TITLE "Tidemark campaign"

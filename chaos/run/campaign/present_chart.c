@@ -7,7 +7,7 @@
 
 #include <math.h>
 
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 
 enum {

@@ -5,8 +5,8 @@
 
 #include "chaos/run/campaign/present.h"
 
-#include "chaos/verdict/report/facts.h"
-#include "chaos/verdict/report/junit.h"
+#include "chaos/report/facts.h"
+#include "chaos/report/junit.h"
 #include "conflict/base/alloc.h"
 
 static void add_share(struct junit *junit, const struct campaign *campaign, uint32_t index)

@@ -7,7 +7,7 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/text.h"
-#include "chaos/verdict/report/report.h"
+#include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

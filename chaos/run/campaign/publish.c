@@ -11,7 +11,7 @@
 
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
-#include "chaos/verdict/report/overview.h"
+#include "chaos/report/summary/overview.h"
 #include "conflict/base/alloc.h"
 
 static bool refuse_file(const char *path)

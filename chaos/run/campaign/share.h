@@ -10,7 +10,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/verdict/judge/outcome.h"
+#include "chaos/checker/measure/outcome.h"
 #include "conflict/base/bytes.h"
 
 enum {

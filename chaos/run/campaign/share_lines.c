@@ -10,7 +10,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/verdict/report/facts.h"
+#include "chaos/report/facts.h"
 #include "conflict/base/alloc.h"
 
 enum { FORMAT = 1, VERDICT_MAX = 2000 };

@@ -5,9 +5,9 @@
 #include <math.h>
 
 #include "chaos/base/text/json_get.h"
-#include "chaos/verdict/history/items.h"
-#include "chaos/verdict/judge/measure.h"
-#include "chaos/verdict/report/overview.h"
+#include "chaos/checker/measure/measure.h"
+#include "chaos/history/items.h"
+#include "chaos/report/summary/overview.h"
 #include "conflict/base/array.h"
 
 #define VALUE_MAX 1e9 /* seconds or writes */

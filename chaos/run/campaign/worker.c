@@ -20,9 +20,9 @@
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/report/report.h"
 #include "chaos/run/campaign/ndjson.h"
 #include "chaos/run/campaign/present.h"
-#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/plant.h"
 

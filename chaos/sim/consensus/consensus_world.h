@@ -7,10 +7,10 @@
  * who sees all (consensus_oracle.c), clients (consensus_client.c), faults (consensus_fault.c) and
  * the course of a run (consensus_run.c). */
 
+#include "chaos/checker/consistency/linear.h"
 #include "chaos/sim/core/replay.h"
 #include "chaos/sim/core/sim.h"
 #include "chaos/sim/core/sim_turns.h"
-#include "chaos/verdict/check/linear.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/arena.h"
 #include "conflict/base/check.h"

@@ -2,8 +2,8 @@
 /* Builds the scenario's cluster in the simulator, and connects the engine (chaos/scenario/engine.h)
  * to it: collects the engine's observations, and carries out its actions. */
 
+#include "chaos/report/report.h"
 #include "chaos/sim/scenario/play_internal.h"
-#include "chaos/verdict/report/report.h"
 
 #include <stdio.h>
 

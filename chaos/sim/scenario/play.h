@@ -9,8 +9,8 @@
 
 #include <stdbool.h>
 
+#include "chaos/checker/measure/outcome.h"
 #include "chaos/sim/core/replay.h"
-#include "chaos/verdict/judge/outcome.h"
 
 /* Whether a scenario can be played, its drawn faults included: each line of error says what cannot
  * be, by line and name. */

@@ -3,8 +3,8 @@
  * clients are shown it, the ledgers, and all rows of the stores, once more after the tombstones
  * have gone. */
 
+#include "chaos/history/items.h"
 #include "chaos/sim/scenario/play_internal.h"
-#include "chaos/verdict/history/items.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"

@@ -8,11 +8,11 @@
  * all is over. */
 
 #include "chaos/cluster/status/groups.h"
+#include "chaos/history/evidence/evidence_course.h"
+#include "chaos/history/evidence/risk_history.h"
 #include "chaos/sim/core/cluster.h"
 #include "chaos/sim/core/sim_workload.h"
 #include "chaos/sim/scenario/play.h"
-#include "chaos/verdict/judge/evidence_course.h"
-#include "chaos/verdict/judge/risk_history.h"
 #include "chaos/workload/draw.h"
 
 enum {

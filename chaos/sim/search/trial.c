@@ -14,11 +14,11 @@
 #include <unistd.h>
 
 #include "chaos/base/text/file.h"
+#include "chaos/checker/measure/measure.h"
+#include "chaos/checker/measure/outcome.h"
+#include "chaos/report/report.h"
 #include "chaos/scenario/shipped.h"
 #include "chaos/sim/scenario/play.h"
-#include "chaos/verdict/judge/measure.h"
-#include "chaos/verdict/judge/outcome.h"
-#include "chaos/verdict/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -8,10 +8,10 @@
 
 #include <stdbool.h>
 
+#include "chaos/history/evidence/evidence.h"
 #include "chaos/run/campaign/share.h"
 #include "chaos/scenario/scenario.h"
 #include "chaos/sim/world.h"
-#include "chaos/verdict/judge/evidence.h"
 
 enum { TRIAL_TEXT_MAX = 512, TRIAL_DETAIL_MAX = 1 << 16 };
 

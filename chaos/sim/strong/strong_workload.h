@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "chaos/verdict/check/linear.h"
+#include "chaos/checker/consistency/linear.h"
 #include "conflict/base/rng.h"
 #include "region/op/op.h"
 

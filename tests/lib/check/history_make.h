@@ -14,8 +14,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "chaos/verdict/history/history.h"
-#include "chaos/verdict/history/verdict.h"
+#include "chaos/checker/verdict.h"
+#include "chaos/history/history.h"
 #include "conflict/base/rng.h"
 #include "tests/lib/check/named_figure.h"
 

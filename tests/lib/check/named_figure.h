@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#include "chaos/verdict/history/verdict.h"
+#include "chaos/checker/verdict.h"
 
 /* UINT64_MAX: there is none of that name. */
 static inline uint64_t named_figure(const struct verdict *verdict, const char *name)

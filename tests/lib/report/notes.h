@@ -24,7 +24,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/verdict/report/report.h"
+#include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 
 static inline bool notes_match(const json_t *value, json_t *wanted)

@@ -5,7 +5,7 @@
 /* Outcomes of runs that never were: a small model of a cluster answers operations, a checker judges
  * what its clients saw. The same kind gives the same outcome each time. */
 
-#include "chaos/verdict/judge/outcome.h"
+#include "chaos/checker/measure/outcome.h"
 #include "tests/lib/report/notes.h"
 
 #define SAMPLES(X)                                                                                 \

@@ -3,7 +3,7 @@
 
 #include "program.h"
 
-#include "chaos/verdict/judge/judge.h"
+#include "chaos/checker/judge.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "tests/lib/report/replicas.h"
 
-#include "chaos/verdict/journal/line.h"
+#include "chaos/history/journal/line.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hex.h"

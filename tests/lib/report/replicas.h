@@ -5,7 +5,7 @@
 /* A plain model of one table in three Regions. It gives an outcome the journal and the final state
  * that a real run would, and it knows what became of every write. */
 
-#include "chaos/verdict/report/record/intake.h"
+#include "chaos/history/record/intake.h"
 #include "tests/lib/report/notes.h"
 
 enum { REPLICAS_REGIONS = 3, REPLICAS_KEYS = 4, REPLICAS_WRITES_MAX = 64, REPLICAS_ROWS_MAX = 256 };

@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "chaos/base/text/text_output.h"
-#include "chaos/verdict/history/history.h"
-#include "chaos/verdict/report/report.h"
+#include "chaos/history/history.h"
+#include "chaos/report/report.h"
 #include "conflict/base/check.h"
 
 /* {"enum": the words of a text}; a word of digits is a number. */

@@ -2,7 +2,7 @@
 #ifndef TESTS_RESULT_SCHEMA_H
 #define TESTS_RESULT_SCHEMA_H
 
-#include "chaos/verdict/report/result.h"
+#include "chaos/report/files/result.h"
 #include "conflict/base/bytes.h"
 
 /* Appends the JSON Schema of result.json. */

@@ -293,7 +293,7 @@ class Answers(unittest.TestCase):
         figures = json.loads((self.directory / "runs/short" / run["time"] / "figures.json").read_text())
         self.check.component("Figures", figures)
         scenario, result = (json.loads(Path(ROOT, "chaos", name).read_text())["properties"]
-                            for name in ("scenario/scenario.schema.json", "verdict/report/result.schema.json"))
+                            for name in ("scenario/scenario.schema.json", "report/files/result.schema.json"))
         self.assertEqual(set(figures["figures"]), set(scenario["expect"]["properties"]))
         self.assertEqual(self.check.schemas["Result"]["enum"], result["result"]["enum"])
         failing = self.file("failing.yaml", {**SCENARIO, "workload": {"rate": "100/s"}, "expect": {"rpo_count": ">0"}})

@@ -20,7 +20,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "chaos/verdict/check/linear.h"
+#include "chaos/checker/consistency/linear.h"
 #include "conflict/base/alloc.h"
 
 enum { WORD_MAX = 63, WORDS = 7, OPS_MAX = 1 << 22, STEPS_MAX = 100 * 1000 * 1000 };

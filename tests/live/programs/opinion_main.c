@@ -13,8 +13,8 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "chaos/verdict/check/checkers.h"
-#include "chaos/verdict/check/lost_by_value.h"
+#include "chaos/checker/consistency/checkers.h"
+#include "chaos/checker/lost_writes/lost_by_value.h"
 #include "chaos/workload/workload.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

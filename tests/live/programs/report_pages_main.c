@@ -5,7 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "chaos/verdict/report/report.h"
+#include "chaos/report/report.h"
 #include "tests/lib/report/program.h"
 
 static bool is_wanted(const char *name, char **names, int count)

@@ -16,7 +16,7 @@ SUPPLIED = {"summary_events": 1, "summary_throttling": 4, "add_items": 6, "lost_
 
 
 def rows():
-    source = (Path(ROOT) / "chaos/verdict/report/note_map.h").read_text()
+    source = (Path(ROOT) / "chaos/report/note_map.h").read_text()
     for name, words in re.findall(r'^#define (\w+) (".*")$', source, re.M):
         source = re.sub(rf"(?<!define )\b{name}\b", lambda _, words=words: words, source)
     found = re.findall(rf'^(?:NOTE|CAUSE|DOUBT|PHRASE)\((\w+),((?:{TEXT}|[^")])*)\)', source, re.M)

@@ -3,7 +3,7 @@
 import js from '@eslint/js';
 import globals from 'globals';
 
-const BROWSER = ['chaos/control/console/*', 'chaos/verdict/report/html/*'];
+const BROWSER = ['chaos/control/console/*', 'chaos/report/html/*'];
 
 export default [
   js.configs.recommended,

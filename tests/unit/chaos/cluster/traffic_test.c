@@ -9,7 +9,7 @@
 #include <cmocka.h>
 
 #include "chaos/cluster/traffic.h"
-#include "chaos/verdict/history/items.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/rng.h"
 

@@ -3,9 +3,9 @@
 
 #include "tests/lib/outcome_make.h"
 
+#include "chaos/history/record/saved.h"
+#include "chaos/report/report.h"
 #include "chaos/run/run_internal.h"
-#include "chaos/verdict/report/record/saved.h"
-#include "chaos/verdict/report/report.h"
 
 static void test_measured_while_calm(void **state)
 {

@@ -9,10 +9,10 @@
 
 #include <cmocka.h>
 
-#include "chaos/verdict/check/chain.h"
-#include "chaos/verdict/check/checkers.h"
-#include "chaos/verdict/check/converge.h"
-#include "chaos/verdict/check/lost_by_value.h"
+#include "chaos/checker/consistency/chain.h"
+#include "chaos/checker/consistency/checkers.h"
+#include "chaos/checker/consistency/converge.h"
+#include "chaos/checker/lost_writes/lost_by_value.h"
 #include "chaos/workload/request.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"

@@ -9,9 +9,9 @@
 
 #include <cmocka.h>
 
-#include "chaos/verdict/check/chain.h"
-#include "chaos/verdict/check/checkers.h"
-#include "chaos/verdict/check/lost_by_value.h"
+#include "chaos/checker/consistency/chain.h"
+#include "chaos/checker/consistency/checkers.h"
+#include "chaos/checker/lost_writes/lost_by_value.h"
 #include "conflict/base/check.h"
 #include "tests/lib/workload/fake.h"
 

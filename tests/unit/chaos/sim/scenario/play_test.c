@@ -11,10 +11,10 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "chaos/checker/measure/measure.h"
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/random.h"
 #include "chaos/sim/scenario/play.h"
-#include "chaos/verdict/judge/measure.h"
 #include "conflict/base/alloc.h"
 #include "region/op/error.h"
 #include "region/op/op.h"

@@ -14,8 +14,8 @@
 #include <unistd.h>
 
 #include "chaos/base/os/terminal.h"
+#include "chaos/checker/measure/outcome.h"
 #include "chaos/sim/search/batch.h"
-#include "chaos/verdict/judge/outcome.h"
 
 /* `expect` decides how it ends. */
 static const char form[] =

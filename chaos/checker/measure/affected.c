@@ -1,0 +1,238 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Learns from the successes before the outage what each name usually writes, and compares the later
+ * ones with that. */
+
+#include "chaos/checker/measure/affected.h"
+
+#include "chaos/base/text/text_output.h"
+#include "chaos/checker/measure/measure.h"
+#include "conflict/base/array.h"
+
+/* A worker has made a write that ends more than this after its operation. The margin allows for
+ * programs whose clocks count whole milliseconds. */
+#define WORKER_LAG_NS UINT64_C(3000000)
+
+#define WORD(name, text) text,
+const char *const affected_harms[] = {HARMS(WORD)};
+
+struct habit {        /* of one name */
+    uint64_t lag_ns;  /* the longest time from a success to its first write, before the outage */
+    uint64_t last_ns; /* the start of its last success with a write */
+    uint64_t tables;  /* in which its successes before the outage have written items */
+    uint32_t successes, items;
+    bool skips;  /* one of those successes had no write */
+    bool varies; /* they wrote different numbers of items, or may have */
+};
+
+struct study {
+    struct outcome *outcome;
+    const struct operation_log *log;
+    struct affected_tracer tracer;
+    struct affected_trace *traces; /* by row */
+    struct habit *habits;          /* by operation.name */
+    uint64_t outage_ns;            /* when the first fault began after a success; or UINT64_MAX */
+};
+
+static bool is_success(const struct operation_log *log, const struct operation *row)
+{
+    return row->outcome == OPERATION_OK && operation_log_id(log, row) != NULL;
+}
+
+/* Whether all its writes were searched for its id. */
+static bool is_watched(const struct study *study, const struct operation *row)
+{
+    return is_success(study->log, row) && row->name != 0 &&
+           row->start_ns >= study->outcome->evidence->ids_since_ns;
+}
+
+/* ---- What is usual ---- */
+
+static uint64_t find_outage(const struct study *study)
+{
+    const struct operation_figures *found = &study->outcome->operations;
+    uint64_t first_ns = UINT64_MAX;
+    operations_each(row, study->log)
+        if (is_success(study->log, row))
+            numbers_lower(&first_ns, row->end_ns);
+    for (uint32_t i = 0; i < found->disturbance_count; i++)
+        if (found->disturbances[i].kind != DISTURBANCE_ROUTING &&
+            found->disturbances[i].from_ns > first_ns)
+            return found->disturbances[i].from_ns;
+    return UINT64_MAX;
+}
+
+/* Leaves out the last successes, because a worker may not have made their writes in time. */
+static bool is_before_outage(const struct study *study, const struct operation *row)
+{
+    return row->end_ns + 2 * study->habits[row->name].lag_ns < study->outage_ns;
+}
+
+static void learn_habits(struct study *study)
+{
+    operations_each(row, study->log) {
+        const uint64_t stored_ns = study->traces[row - study->log->rows].stored_ns;
+        if (!is_watched(study, row) || stored_ns == 0)
+            continue;
+        numbers_raise(&study->habits[row->name].last_ns, row->start_ns);
+        if (stored_ns < study->outage_ns)
+            numbers_raise(&study->habits[row->name].lag_ns, numbers_since(row->end_ns, stored_ns));
+    }
+    operations_each(row, study->log) {
+        const struct affected_trace *trace = &study->traces[row - study->log->rows];
+        struct habit *habit = &study->habits[row->name];
+        if (!is_watched(study, row) || !is_before_outage(study, row))
+            continue;
+        habit->skips |= trace->stored_ns == 0;
+        habit->varies |= trace->uncounted || (habit->successes > 0 && trace->items != habit->items);
+        habit->items = trace->items;
+        habit->tables |= trace->tables;
+        habit->successes++;
+    }
+}
+
+/* ---- Later successes ---- */
+
+/* Returns the first end of a fault that the operation has met, or 0. */
+static uint64_t find_fault_end(const struct study *study, const struct operation *row)
+{
+    const struct operation_figures *found = &study->outcome->operations;
+    uint64_t end_ns = UINT64_MAX;
+    for (uint32_t i = 0; i < found->disturbance_count; i++) {
+        const struct disturbance *fault = &found->disturbances[i];
+        if (fault->kind != DISTURBANCE_ROUTING && fault->from_ns >= study->outage_ns &&
+            fault->from_ns <= row->end_ns && fault->to_ns > row->start_ns)
+            numbers_lower(&end_ns, fault->to_ns);
+    }
+    return end_ns != UINT64_MAX ? end_ns : 0;
+}
+
+/* Whether a fault may have kept the operation's requests from the front door. */
+static bool may_have_been_cut_off(const struct evidence *evidence, const struct operation *row)
+{
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if (measure_stops_region(fault) && !scenario_verb_has(fault->verb, VERB_OF_API) &&
+            fault->from_ns <= row->end_ns && (fault->to_ns == 0 || fault->to_ns > row->start_ns))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the evidence rules out each harmless reason for a success that has stored nothing. */
+static bool is_drop_certain(const struct study *study, const struct operation *row,
+                            const struct affected_trace *trace)
+{
+    const struct evidence *evidence = study->outcome->evidence;
+    const struct habit *habit = &study->habits[row->name];
+    const uint64_t fault_end_ns = find_fault_end(study, row);
+    return habit->successes >= AFFECTED_STORES_MIN && habit->lag_ns <= WORKER_LAG_NS &&
+           fault_end_ns != 0 && habit->last_ns >= fault_end_ns && !trace->refused &&
+           !trace->unsure && (trace->failed || may_have_been_cut_off(evidence, row)) &&
+           !evidence->versions->ids_cut && evidence->direct_writes == 0;
+}
+
+static void judge_success(struct study *study, const struct operation *row)
+{
+    const struct habit *habit = &study->habits[row->name];
+    const struct affected_trace trace = affected_trace(&study->tracer, row, habit->tables);
+    const bool has_count = habit->successes >= AFFECTED_STORES_MIN && !habit->varies;
+    const bool has_fewer =
+        !trace.uncounted && habit->tables != 0 && trace.items < (has_count ? habit->items : 1);
+    if (trace.stored_ns == 0) {
+        /* Skip a success at the run's end, because a worker may not have made its write yet. */
+        if (trace.failed || habit->last_ns >= row->start_ns + 2 * habit->lag_ns ||
+            find_fault_end(study, row) != 0)
+            affected_add(&study->tracer, HARM_DROPPED, !is_drop_certain(study, row, &trace));
+    } else if (has_count && trace.items > habit->items) {
+        affected_add(&study->tracer, HARM_DUPLICATED, false);
+    } else if ((trace.gave_up || has_fewer) && find_fault_end(study, row) != 0) {
+        affected_add(&study->tracer, HARM_DROPPED, true);
+    }
+}
+
+static void judge_successes(struct study *study)
+{
+    operations_each(row, study->log) {
+        const struct habit *habit = &study->habits[row->name];
+        if (!is_watched(study, row) || habit->successes == 0 || habit->skips)
+            continue;
+        study->outcome->affected.checked += habit->successes >= AFFECTED_STORES_MIN;
+        if (!is_before_outage(study, row))
+            judge_success(study, row);
+    }
+}
+
+/* ---- All ---- */
+
+static int by_harm(const void *a, const void *b, void *rows)
+{
+    const struct affected_operation *x = a, *y = b;
+    const uint64_t x_ns = ((const struct operation *)rows)[x->row].start_ns,
+                   y_ns = ((const struct operation *)rows)[y->row].start_ns;
+    return x->harm != y->harm           ? numbers_order(x->harm, y->harm)
+           : x->doubtful != y->doubtful ? numbers_order(x->doubtful, y->doubtful)
+           : x_ns != y_ns               ? numbers_order(x_ns, y_ns)
+                                        : numbers_order(x->row, y->row);
+}
+
+static void sum_up(struct outcome *outcome)
+{
+    struct affected *all = &outcome->affected;
+    const struct versions_claim *claims;
+    if (all->count > 1)
+        qsort_r(all->at, all->count, sizeof(*all->at), by_harm, outcome->evidence->operations.rows);
+    for (uint32_t i = 0; i < all->count; i++)
+        all->counts[all->at[i].harm][all->at[i].doubtful]++;
+    for (uint32_t i = 0; i < outcome->missing.count; i++)
+        all->unowned +=
+            !outcome->missing.at[i].doubtful &&
+            versions_find_claims(outcome->versions, outcome->missing.at[i].op, &claims) == 0;
+}
+
+static void conclude(const struct outcome *outcome, struct verdict *verdict)
+{
+    const struct affected *all = &outcome->affected;
+    const uint32_t dropped = all->counts[HARM_DROPPED][false];
+    verdict_figure(verdict, "checked", all->checked);
+    verdict_figure(verdict, "dropped", dropped);
+    if (dropped > 0) {
+        verdict_worsen(verdict, VERDICT_WRONG, "%s succeeded, but stored nothing",
+                       text_counted(dropped, "operation").text);
+        for (uint32_t i = 0; i < dropped && verdict->op_count < VERDICT_MORE_MAX; i++)
+            verdict_add_list(verdict, all->at[i].writes, all->at[i].write_count > 0);
+    }
+    verdict_conclude(verdict, &outcome->history);
+}
+
+bool affected_judge(struct outcome *outcome, struct verdict *ret)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    verdict_init(ret);
+    if (log->ids == NULL || outcome->evidence->ids_since_ns == 0 ||
+        measure_check(outcome, CHECKER_RPO) == NULL)
+        return false;
+    struct study study = {outcome,
+                          log,
+                          {.outcome = outcome},
+                          xcalloc((size_t)log->count + 1, sizeof(*study.traces)),
+                          .habits = xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*study.habits))};
+    study.outage_ns = find_outage(&study);
+    affected_tracer_init(&study.tracer);
+    operations_each(row, log) {
+        if (!is_success(log, row))
+            continue;
+        outcome->affected.successes++;
+        study.traces[row - log->rows] = affected_trace(&study.tracer, row, AFFECTED_ALL_TABLES);
+        affected_add_losses(&study.tracer);
+    }
+    if (!outcome->evidence->tally.has_gap && study.outage_ns != UINT64_MAX) {
+        learn_habits(&study);
+        judge_successes(&study);
+    }
+    affected_tracer_deinit(&study.tracer);
+    free(study.traces);
+    free(study.habits);
+    sum_up(outcome);
+    conclude(outcome, ret);
+    return outcome->affected.checked > 0;
+}

@@ -1,0 +1,88 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef CHECKER_MEASURE_AFFECTED_H
+#define CHECKER_MEASURE_AFFECTED_H
+
+/* The operations that succeeded for their users, although something went wrong with their writes.
+ * A write belongs to an operation if its request holds the operation's id.
+ * docs/reference/affected-operations.md has the definitions, and the code has no other rule. */
+
+#include "chaos/checker/verdict.h"
+
+#define HARMS(X)                                                                                   \
+    X(DROPPED, "dropped")                                                                          \
+    X(LOST, "lost")                                                                                \
+    X(OVERWRITTEN, "overwritten")                                                                  \
+    X(STRANDED, "stranded")                                                                        \
+    X(DUPLICATED, "duplicated")
+
+#define HARM_ENUMERATOR(name, text) HARM_##name,
+enum harm { HARMS(HARM_ENUMERATOR) HARM_COUNT };
+extern const char *const affected_harms[];
+
+enum { AFFECTED_STORES_MIN = 5 }; /* the successes that show what a name usually writes */
+
+struct affected_operation {
+    const uint32_t *writes; /* in the history: one for each item that it concerns */
+    uint32_t write_count;
+    uint32_t row; /* of the evidence's operations */
+    uint8_t harm;
+    bool doubtful;
+};
+
+struct affected {
+    struct affected_operation *at; /* by harm, the doubtful ones last, and then by their starts */
+    uint32_t count, cap;
+    uint32_t counts[HARM_COUNT][2]; /* [1]: of the doubtful ones */
+    uint32_t successes;             /* that have an id */
+    uint32_t checked;               /* those of them whose name stores */
+    uint32_t unowned;               /* missing writes that hold no id */
+};
+
+struct outcome;
+
+/* Fills outcome->affected, after measure_delayed and measure_operations. The verdict is wrong if an
+ * operation was dropped. False: no name stores, so there is no verdict. */
+bool affected_judge(struct outcome *outcome, struct verdict *ret);
+
+/* ---- affected_writes.c: what became of the writes of one operation ---- */
+
+struct operation;
+
+/* Set `outcome`, and zero the rest. */
+struct affected_tracer {
+    struct outcome *outcome;
+    const struct versions_claim **claims; /* by id */
+    struct write_fate *fates;             /* by index in the history */
+    bool *made;                           /* likewise: the write has made a version */
+    const struct operation *row;          /* the last operation that was traced */
+    uint64_t tables;                      /* in which its items count */
+    struct own_write *writes;             /* its writes, by item and start */
+    uint32_t write_count, write_cap;
+};
+
+/* Sets of tables are bits, by the tables' numbers modulo 64. */
+#define AFFECTED_ALL_TABLES UINT64_MAX
+
+struct affected_trace {
+    uint64_t stored_ns; /* the end of its first write to an item that it stored; 0: it has none */
+    uint64_t tables;    /* of `items` */
+    uint32_t items;     /* that it has put or updated for itself alone */
+    bool uncounted;     /* it may have written further items */
+    bool unsure;        /* nobody knows whether some write of it took effect */
+    bool failed;        /* a write of it has failed, and not by its condition */
+    bool gave_up;       /* its last write to some item that counts has failed for good */
+    bool refused;       /* one has failed its condition */
+};
+
+void affected_tracer_init(struct affected_tracer *tracer);
+void affected_tracer_deinit(struct affected_tracer *tracer);
+/* Looks up the writes of an operation that has an id, and counts its items in these tables. The
+ * next two functions are about that operation. */
+struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row,
+                                     uint64_t tables);
+/* Adds the operation once for each way in which its writes went missing. */
+void affected_add_losses(struct affected_tracer *tracer);
+/* Adds it with the items that it has counted if it is duplicated, or else has failed to write. */
+void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful);
+
+#endif

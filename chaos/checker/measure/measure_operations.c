@@ -1,0 +1,415 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Applies the definition of chaos/checker/recovery/recovery.h to a run's faults and operations,
+ * and gives the measurements that rest on it. */
+
+#include "chaos/checker/measure/measure.h"
+#include "chaos/checker/measure/untested.h"
+#include "chaos/history/items.h"
+#include "conflict/base/array.h"
+
+#define CLOSE_NS UINT64_C(1000000000) /* bounds that are no further apart read as one figure */
+
+static bool is_of_switch(const struct outcome *outcome)
+{
+    return outcome->evidence->operations.source == OPERATIONS_OF_SWITCH;
+}
+
+/* ---- Disturbances ---- */
+
+static void add_faults(const struct outcome *outcome, uint64_t first_ns, struct disturbance *all,
+                       uint32_t *count)
+{
+    const struct evidence *evidence = outcome->evidence;
+    const uint64_t stopped_ns = evidence->ongoing             ? RECOVERY_NEVER
+                                : outcome_is_program(outcome) ? evidence->operations.stopped_ns
+                                                              : measure_load_end_ns(evidence);
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        uint64_t to_ns = fault->to_ns != 0 ? fault->to_ns : RECOVERY_NEVER;
+        if (!measure_may_hurt(fault) || scenario_verb_has(fault->verb, VERB_ENDS_OTHERS) ||
+            (evidence->unscripted && to_ns < first_ns))
+            continue;
+        numbers_lower(&to_ns, stopped_ns);
+        numbers_raise(&to_ns, fault->from_ns);
+        all[(*count)++] =
+            (struct disturbance){fault->from_ns, to_ns, fault->regions,
+                                 measure_stops_region(fault)             ? DISTURBANCE_STOP
+                                 : fault->verb == VERB_REPLICATION_PAUSE ? DISTURBANCE_PAUSE
+                                                                         : DISTURBANCE_OTHER_FAULT,
+                                 .fault = i};
+    }
+}
+
+/* Adds each change of a routing control. A log begins with the state of each, which is none. */
+static void add_routing(const struct outcome *outcome, struct disturbance *all, uint32_t *count)
+{
+    uint64_t known = 0;
+    switch_log_each(event, &outcome->evidence->switch_log) {
+        const uint64_t bit = UINT64_C(1) << event->region;
+        if (event->kind != SWITCH_ON && event->kind != SWITCH_OFF)
+            continue;
+        if (known & bit)
+            all[(*count)++] =
+                (struct disturbance){event->at_ns, event->at_ns, bit, .kind = DISTURBANCE_ROUTING};
+        known |= bit;
+    }
+}
+
+static void find_move(const struct switch_log *log, struct disturbance *outage)
+{
+    uint64_t returned = 0;
+    for (uint32_t i = switch_log_find(log, outage->from_ns + 1);
+         i < log->count && log->events[i].at_ns < outage->to_ns; i++) {
+        const struct switch_event *event = &log->events[i];
+        const uint64_t bit = UINT64_C(1) << event->region;
+        returned |= event->kind == SWITCH_ROUTED ? bit : 0;
+        if (event->kind == SWITCH_DRAINED && (outage->regions & bit) != 0) {
+            outage->moved_regions |= bit;
+            outage->moved_ns = event->at_ns;
+        }
+    }
+    outage->moved_regions &= ~returned;
+}
+
+static void list_disturbances(struct outcome *outcome, uint64_t first_ns)
+{
+    struct operation_figures *found = &outcome->operations;
+    struct disturbance *all = arena_calloc(&outcome->arena,
+                                           (size_t)outcome->evidence->fault_count +
+                                               outcome->evidence->switch_log.count + 1,
+                                           sizeof(*all));
+    uint32_t count = 0;
+    add_faults(outcome, first_ns, all, &count);
+    add_routing(outcome, all, &count);
+    found->disturbances = all;
+    found->disturbance_count = recovery_join_disturbances(all, count);
+    for (uint32_t i = 0; i < found->disturbance_count && is_of_switch(outcome); i++)
+        if (all[i].kind == DISTURBANCE_STOP)
+            find_move(&outcome->evidence->switch_log, &all[i]);
+}
+
+/* ---- Operations ---- */
+
+/* The first disturbance that follows an operation ends the time that shows what is usual. */
+static uint64_t find_calm_end(const struct operation_figures *found, uint64_t first_ns)
+{
+    for (uint32_t i = 0; i < found->disturbance_count; i++)
+        if (found->disturbances[i].from_ns > first_ns)
+            return found->disturbances[i].from_ns;
+    return UINT64_MAX;
+}
+
+struct operation measure_operation(const struct outcome *outcome, const struct operation *row)
+{
+    struct operation taken = naming_apply(&outcome->operations.naming, *row);
+    if (taken.outcome == OPERATION_LEFT)
+        taken.outcome = measure_user_kind(outcome, row) == USER_UNANSWERED ? OPERATION_FAILED
+                                                                           : OPERATION_UNFINISHED;
+    return taken;
+}
+
+/* The caller frees the copy. */
+static struct operation *copy_rows(const struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    struct operation *rows = xcalloc((size_t)log->count + 1, sizeof(*rows));
+    for (uint32_t i = 0; i < log->count; i++)
+        rows[i] = measure_operation(outcome, &log->rows[i]);
+    return rows;
+}
+
+/* Counts the bad writes that only successful operations cover, and that no good write followed
+ * until all of these had ended. */
+static uint32_t count_contradicted(const struct outcome *outcome)
+{
+    const struct history *history = &outcome->history;
+    const size_t size = (size_t)history->count + 1;
+    uint64_t *bad cleanup(array_free) = xcalloc(size, sizeof(*bad));
+    uint64_t *good cleanup(array_free) = xcalloc(size, sizeof(*good));
+    /* The last end of the operations that started since the bad write before: [1] of successes. */
+    uint64_t(*ends)[2] cleanup(array_free) = xcalloc(size, sizeof(*ends));
+    uint64_t succeeds_ns = 0, fails_ns = 0;
+    uint32_t bad_count = 0, good_count = 0, count = 0;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        if (failover_is_write(op))
+            *(history_is_good(op) ? &good[good_count++] : &bad[bad_count++]) = op->invoke_ns;
+    }
+    numbers_sort(bad, bad_count);
+    numbers_sort(good, good_count);
+    operations_each(row, &outcome->evidence->operations)
+        numbers_raise(
+            &ends[numbers_below(bad, bad_count, row->start_ns)][row->outcome == OPERATION_OK],
+            row->end_ns);
+    for (uint32_t i = 0; i < bad_count; i++) {
+        numbers_raise(&fails_ns, ends[i][0]);
+        numbers_raise(&succeeds_ns, ends[i][1]);
+        count +=
+            succeeds_ns > bad[i] && fails_ns < bad[i] &&
+            numbers_below(good, good_count, bad[i]) == numbers_below(good, good_count, succeeds_ns);
+    }
+    return count;
+}
+
+/* Whether the users' wait may have begun with failures that the span leaves out. */
+static bool has_begun_earlier(const struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    const struct operation_figures *found = &outcome->operations;
+    bool within_stop = false;
+    for (uint32_t i = 0; i < found->disturbance_count && outcome->evidence->recent; i++) {
+        const struct disturbance *each = &found->disturbances[i];
+        within_stop |= each->kind == DISTURBANCE_STOP &&
+                       each->from_ns <= outcome->evidence->began_ns &&
+                       each->to_ns > found->figures.all.from_ns;
+    }
+    return log->forgotten_ns != 0 || (within_stop && log->unrecovered_before) ||
+           (found->figures.all.to_ns != 0 &&
+            (within_stop || (log->failed_before_ns != 0 &&
+                             log->failed_before_ns + CLOSE_NS > found->figures.all.from_ns)));
+}
+
+/* Returns the tightest threshold on the failover time, or 0. */
+static uint64_t find_threshold(const struct scenario_expects *expects)
+{
+    double ns = INFINITY;
+    for (const struct scenario_expect *at = expects->at;
+         at != NULL && at < expects->at + expects->count; at++)
+        if (at->metric == METRIC_FAILOVER &&
+            (at->comparison == SCENARIO_LESS || at->comparison == SCENARIO_AT_MOST))
+            ns = fmin(ns, at->limit);
+    return isinf(ns) ? 0 : (uint64_t)ns;
+}
+
+bool measure_operations_decide(const struct outcome *outcome)
+{
+    return outcome_has_operations(outcome) && outcome->scenario->workload.no_failover.count == 0;
+}
+
+static void measure_workload(struct outcome *outcome)
+{
+    struct operation_figures *found = &outcome->operations;
+    uint32_t count;
+    struct operation *rows cleanup(array_free) = measure_list_requests(outcome, &count);
+    list_disturbances(outcome, 0);
+    for (enum rto_class class = 0; class < RTO_CLASS_COUNT; class ++)
+        found->naming.names[found->naming.count++] = rto_class_text(class);
+    struct recovery_history history = {rows, count, found->disturbances, found->disturbance_count,
+                                       .threshold_ns = find_threshold(&outcome->scenario->expect)};
+    recovery_sort(&history);
+    recovery_measure(&history, false, &found->figures);
+}
+
+/* Returns the start of the first operation or request for items. A test may wrap only some of its
+ * work in operations, and an outage after other work is no set-up. */
+static uint64_t find_first_use(const struct outcome *outcome, uint64_t first_ns)
+{
+    uint64_t first_request_ns[HISTORY_REGIONS_MAX];
+    untested_find_first_requests(outcome, first_request_ns);
+    for (uint32_t i = 0; i < HISTORY_REGIONS_MAX; i++)
+        numbers_lower(&first_ns, first_request_ns[i]);
+    return first_ns;
+}
+
+/* Whether a test has ended an outage while its operations still failed or hung. Their wait then
+ * shows only how soon the test did that. */
+static bool has_test_ended_wait(const struct outcome *outcome)
+{
+    const struct operation_figures *found = &outcome->operations;
+    for (uint32_t i = 0; i < found->disturbance_count; i++) {
+        const struct disturbance *each = &found->disturbances[i];
+        if (each->kind == DISTURBANCE_STOP && each->to_ns != RECOVERY_NEVER &&
+            each->troubled_ns != 0)
+            return outcome->evidence->unscripted && !is_of_switch(outcome);
+    }
+    return false;
+}
+
+void measure_operations(struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->operations;
+    struct operation_figures *found = &outcome->operations;
+    uint64_t first_ns = UINT64_MAX;
+    if (!outcome_is_program(outcome))
+        measure_workload(outcome);
+    if (!outcome_has_operations(outcome))
+        return;
+    operations_each(row, log)
+        numbers_lower(&first_ns, row->start_ns);
+    list_disturbances(outcome,
+                      is_of_switch(outcome) ? first_ns : find_first_use(outcome, first_ns));
+    naming_choose(log, find_calm_end(found, first_ns), &outcome->arena, &found->naming);
+    struct operation *rows cleanup(array_free) = copy_rows(outcome);
+    struct recovery_history history = {rows,
+                                       log->count,
+                                       found->disturbances,
+                                       found->disturbance_count,
+                                       find_threshold(&outcome->scenario->expect),
+                                       .may_stall = !is_of_switch(outcome)};
+    recovery_sort(&history);
+    recovery_measure(&history, false, &found->figures);
+    found->spread_ns = found->figures.spread_ns;
+    found->required =
+        measure_operations_decide(outcome) &&
+        (outcome->scenario->workload.must_recover ||
+         outcome_has_threshold(outcome, METRIC_FAILED_OVER) || has_test_ended_wait(outcome));
+    if (measure_find_unrecovered(outcome) != NULL)
+        recovery_measure(&history, true, &found->figures);
+    found->began_earlier = has_begun_earlier(outcome);
+    if (!is_of_switch(outcome))
+        found->contradicted = count_contradicted(outcome);
+}
+
+/* ---- `failed_over` ---- */
+
+const struct disturbance *measure_find_unrecovered(const struct outcome *outcome)
+{
+    const struct operation_figures *found = &outcome->operations;
+    for (uint32_t i = 0; i < found->disturbance_count && found->required; i++)
+        if (found->disturbances[i].unrecovered)
+            return &found->disturbances[i];
+    return NULL;
+}
+
+static bool has_strong_table(const struct versions *versions)
+{
+    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++)
+        if (versions->tables[i].final.ever_strong)
+            return true;
+    return false;
+}
+
+static struct failover_outage judge_outage(const struct outcome *outcome,
+                                           const struct disturbance *outage,
+                                           const uint64_t *first_request_ns)
+{
+    const struct user_hidden *hidden = &outcome->users.hidden;
+    struct failover_outage judged = {outage->from_ns, outage->to_ns, FAILOVER_MOVED,
+                                     .region = (uint8_t)__builtin_ctzll(outage->regions)};
+    bool hides = is_of_switch(outcome) && hidden->count > 0 &&
+                 hidden->span.from_ns < outage->to_ns &&
+                 (hidden->open || !failover_is_pause(hidden->span.to_ns, outage->to_ns));
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        if (outage->regions >> i & 1 && first_request_ns[i] > outage->from_ns)
+            judged = (struct failover_outage){outage->from_ns, outage->to_ns, FAILOVER_IDLE,
+                                              .region = i};
+    if (outage->unrecovered || hides)
+        judged.conduct = FAILOVER_USERS_STAYED;
+    return judged;
+}
+
+/* A service may hide its errors from the switch, so a table that did not move still counts. */
+void measure_operations_outages(struct outcome *outcome)
+{
+    struct operation_figures *found = &outcome->operations;
+    uint64_t first_request_ns[HISTORY_REGIONS_MAX];
+    if (!measure_operations_decide(outcome))
+        return;
+    untested_find_first_requests(outcome, first_request_ns);
+    outcome->worst_outage = (struct failover_outage){0};
+    for (uint32_t i = 0; i < found->disturbance_count; i++) {
+        const struct disturbance *each = &found->disturbances[i];
+        if (each->regions != 0 &&
+            (each->kind == DISTURBANCE_STOP ||
+             (each->kind == DISTURBANCE_PAUSE && has_strong_table(outcome->versions))))
+            measure_keep_worst(&outcome->worst_outage,
+                               judge_outage(outcome, each, first_request_ns));
+    }
+    for (uint32_t i = 1; i < outcome->table_count; i++) {
+        const struct failover_outage table = outcome->tables[i].worst_outage;
+        if (table.conduct > FAILOVER_IDLE) /* a table that was only idle has hidden no error */
+            measure_keep_worst(&found->stayed, table);
+    }
+    if (is_of_switch(outcome) && outcome->worst_outage.conduct != FAILOVER_USERS_STAYED)
+        measure_keep_worst(&outcome->worst_outage, found->stayed);
+}
+
+/* ---- Ranges ---- */
+
+static bool has_finished_any(const struct recovery_figures *figures)
+{
+    return figures->counts[OPERATION_OK] + figures->counts[OPERATION_FAILED] +
+               figures->counts[OPERATION_REJECTED] >
+           0;
+}
+
+/* Whether some operations may be missing, or may yet fail. */
+static bool is_open(const struct operation_figures *found)
+{
+    const struct recovery_bound *most = &found->figures.most;
+    return found->began_earlier || !has_finished_any(&found->figures) ||
+           (most->doubt == RECOVERY_HANGING && most->disturbance == NULL) ||
+           most->doubt == RECOVERY_UNTRIED;
+}
+
+static double time_of(uint64_t ns)
+{
+    return ns == RECOVERY_NEVER ? INFINITY : (double)ns;
+}
+
+/* A short wait says nothing of a time that has no upper bound. */
+static struct range range_without_end(const struct recovery_figures *figures, uint64_t least_ns)
+{
+    return figures->all.to_ns == 0 && least_ns < CLOSE_NS
+               ? range_unknown(RANGE_OPERATIONS)
+               : range_between((double)least_ns, INFINITY, RANGE_OPERATIONS);
+}
+
+struct range measure_of_failover(const struct outcome *outcome)
+{
+    const struct recovery_figures *figures = &outcome->operations.figures;
+    const struct user_hidden *hidden = &outcome->users.hidden;
+    const double least = (double)figures->least_ns, most = time_of(figures->most.ns);
+    const double hidden_ns = hidden->open ? INFINITY : (double)user_span_ns(hidden->span);
+    if (is_open(&outcome->operations) || isinf(most))
+        return range_without_end(figures, figures->least_ns);
+    if (is_of_switch(outcome) && hidden_ns > most)
+        return range_between(least, hidden_ns, RANGE_ERRORS_HIDDEN);
+    return range_between(least, most, most - least <= CLOSE_NS ? RANGE_CLOSE : RANGE_OPERATIONS);
+}
+
+struct user_span measure_longest_wait(const struct outcome *outcome)
+{
+    const struct recovery_figures *figures = &outcome->operations.figures;
+    if (!outcome_is_timed(outcome))
+        return outcome->errors.span;
+    return figures->slowest.wait_ns == figures->least_ns
+               ? (struct user_span){figures->slowest.start_ns, figures->slowest.end_ns}
+               : (struct user_span){figures->longest.from_ns, figures->longest.to_ns};
+}
+
+/* Users might have had errors for as long as no operation shows otherwise. */
+struct range measure_of_user_outage(const struct outcome *outcome)
+{
+    const struct operation_figures *found = &outcome->operations;
+    const struct recovery_failures *all = &found->figures.all;
+    if (!outcome_has_operations(outcome))
+        return range_unknown(RANGE_NO_OPERATIONS);
+    uint64_t ns = all->to_ns - all->from_ns;
+    numbers_raise(&ns, all->to_ns != 0 ? USER_BRIEF_NS : 0);
+    if (is_open(found) || found->spread_ns == RECOVERY_NEVER)
+        return range_without_end(&found->figures, ns);
+    return range_between((double)ns,
+                         (double)(ns + (found->spread_ns > CLOSE_NS ? found->spread_ns : 0)),
+                         RANGE_OPERATIONS);
+}
+
+struct range measure_of_user_errors(const struct outcome *outcome)
+{
+    const uint64_t *counts = outcome->operations.figures.counts;
+    if (!outcome_has_operations(outcome))
+        return range_unknown(RANGE_NO_OPERATIONS);
+    if (is_open(&outcome->operations))
+        return range_unknown(RANGE_OPERATIONS);
+    return range_exact(
+        (double)counts[OPERATION_FAILED] /
+        (double)(counts[OPERATION_OK] + counts[OPERATION_FAILED] + counts[OPERATION_REJECTED]));
+}
+
+struct range measure_of_failed_operations(const struct outcome *outcome)
+{
+    const double count = (double)outcome->operations.figures.counts[OPERATION_FAILED];
+    if (!outcome_has_operations(outcome))
+        return range_unknown(RANGE_NO_OPERATIONS);
+    return range_between(count, is_open(&outcome->operations) ? INFINITY : count, RANGE_OPERATIONS);
+}

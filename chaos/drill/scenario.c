@@ -1,0 +1,196 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Writes the scenario of one outage from a drill's plan. */
+
+#include "chaos/drill/plan.h"
+
+#include <inttypes.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text_output.h"
+#include "chaos/base/text/value.h"
+#include "chaos/scenario/engine.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+
+enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120 };
+
+/* ---- Thresholds ---- */
+
+/* Returns the comparison of a measurement's option, or a list of several. Without the option, it
+ * returns `otherwise`, which may be NULL. */
+static json_t *given(const struct drill_plan *plan, enum scenario_metric metric,
+                     const char *otherwise)
+{
+    json_t *all cleanup(json_decrefp) = json_array();
+    for (uint32_t i = 0; i < plan->thresholds.count; i++)
+        if (plan->thresholds.at[i].metric == metric)
+            json_array_append_new(all, json_sprintf("<=%s", plan->thresholds.at[i].value));
+    if (json_array_size(all) == 0)
+        return otherwise != NULL ? json_string(otherwise) : NULL;
+    return json_incref(json_array_size(all) == 1 ? json_array_get(all, 0) : all);
+}
+
+/* A home always has a threshold on `takeover`, and a service one on `user_outage`. They are unknown
+ * if the program did not try during the outage, and such a drill must not pass. */
+static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    bool has_rules = json_object_get(plan->parts, "homes") != NULL;
+    bool has_service = json_object_get(plan->parts, "service") != NULL;
+    bool moves = outage->move == DRILL_MUST_MOVE;
+    bool disk = outage == &drill_outages[DRILL_DESTROYED];
+    const struct {
+        enum scenario_metric metric;
+        bool applies;
+        json_t *threshold;
+    } rows[] = {
+        {METRIC_ROUTED, plan->routed, json_true()},
+        {METRIC_STRAYS, has_rules, given(plan, METRIC_STRAYS, "<=0")},
+        {METRIC_TAKEOVER, true, given(plan, METRIC_TAKEOVER, plan->of_home ? ">=0s" : NULL)},
+        {METRIC_USER_OUTAGE, has_service, given(plan, METRIC_USER_OUTAGE, ">=0s")},
+        {METRIC_BOTH_WROTE, true, given(plan, METRIC_BOTH_WROTE, NULL)},
+        {METRIC_FAILBACK, true, given(plan, METRIC_FAILBACK, NULL)},
+        {METRIC_FAILOVER, true, given(plan, METRIC_FAILOVER, NULL)},
+        {METRIC_ERROR_SPAN, true, given(plan, METRIC_ERROR_SPAN, NULL)},
+        /* A Region that keeps its disk loses nothing in the end, so judge the outage itself. */
+        {disk ? METRIC_RPO_COUNT : METRIC_STRANDED_COUNT, true,
+         given(plan, METRIC_RPO_COUNT, NULL)},
+        {disk ? METRIC_RPO_TIME : METRIC_STRANDED_TIME, true, given(plan, METRIC_RPO_TIME, NULL)},
+        {METRIC_AT_RISK_COUNT, true, given(plan, METRIC_AT_RISK_COUNT, NULL)},
+        {METRIC_AT_RISK_TIME, true, given(plan, METRIC_AT_RISK_TIME, NULL)},
+        {METRIC_MISSING, true, given(plan, METRIC_MISSING, NULL)},
+    };
+    json_t *thresholds = json_object();
+    for (size_t i = 0; i < array_len(rows); i++) {
+        const struct metric_info *info = scenario_metric_info(rows[i].metric);
+        json_t *threshold cleanup(json_decrefp) = rows[i].threshold;
+        json_t *by_table cleanup(json_decrefp) = json_object();
+        if (threshold == NULL || !rows[i].applies || !drill_judges(outage, rows[i].metric))
+            continue;
+        json_each(table, plan->tables)
+            json_object_set(by_table, json_string_value(table), threshold);
+        json_object_set(thresholds, info->name,
+                        info->by_table && plan->tables != NULL ? by_table : threshold);
+    }
+    /* These are of all tables, also with --judge. */
+    if (!plan->no_failover &&
+        (moves || (outage->move == DRILL_STRONG_MUST_MOVE && plan->has_strong)))
+        json_object_set_new(thresholds, scenario_metric_name(METRIC_FAILED_OVER), json_true());
+    json_object_set_new(thresholds, scenario_metric_name(METRIC_SURVIVED), json_true());
+    return thresholds;
+}
+
+/* ---- Phases ---- */
+
+static uint64_t ns_of(const char *time)
+{
+    uint64_t ns;
+    check(value_time(bytes_text(time), &ns));
+    return ns;
+}
+
+uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    return ns_of(plan->before) + ns_of(plan->down) + ns_of(plan->after) +
+           (outage->earlier_fault != NULL ? EARLIER_S * ENGINE_SECOND_NS : 0);
+}
+
+static json_t *start_of(const struct drill_plan *plan)
+{
+    json_t *until = plan->of_home ? json_pack("{s:[s]}", "homes_written", plan->region)
+                    : json_object_get(plan->parts, "service") != NULL
+                        ? json_pack("{s:b}", "served", true)
+                        : json_pack("{s:b, s:[s]}", "served", true, "regions", plan->region);
+    json_object_set_new(until, "timeout", json_string("60s"));
+    return json_pack("{s:s, s:o}", "name", "start", "until", until);
+}
+
+/* Delays the outage by up to a second, which is about the time between two shipments of a log.
+ * Steps of the golden ratio spread any number of seeds evenly over that second. */
+static json_t *before_of(const struct drill_plan *plan, uint64_t seed)
+{
+    uint64_t shift_ms = (seed - 1) % 1000 * 618 % 1000;
+    return shift_ms == 0 ? json_string(plan->before)
+                         : json_sprintf("%" PRIu64 "ms", ns_of(plan->before) / 1000000 + shift_ms);
+}
+
+/* `to` may be NULL. */
+static json_t *fault_of(const char *text, const char *region, const char *to)
+{
+    json_t *fault = json_loads(text, 0, NULL);
+    check(json_object_update_new(fault, json_pack("{s:s, s:s*}", "region", region, "to", to)) == 0);
+    return fault;
+}
+
+static json_t *faults_of(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    json_t *faults = json_pack("[o]", fault_of(outage->fault, plan->region, NULL));
+    json_each(region, json_object_get(json_object_get(plan->parts, "cluster"), "regions")) {
+        const char *from = json_string_value(region);
+        if (outage->lag != NULL)
+            json_array_append_new(
+                faults,
+                fault_of(outage->lag, from, strcmp(from, plan->region) != 0 ? plan->region : NULL));
+    }
+    return faults;
+}
+
+/* ---- The text ---- */
+
+/* Takes the value. NULL is left out. */
+static void put(const char *before, json_t *value, struct buf *to)
+{
+    if (value == NULL)
+        return;
+    buf_append_text(to, before);
+    text_json_take(value, JSON_ENCODE_ANY | JSON_ENSURE_ASCII, to);
+}
+
+static json_t *command_of(const char *text, json_t *words)
+{
+    return words != NULL ? json_incref(words) : json_string(text);
+}
+
+void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
+                          uint64_t seed, struct buf *to)
+{
+    static const char next_phase[] = ",\n    ";
+    uint64_t wall_s = drill_length_ns(plan, outage) / ENGINE_SECOND_NS + WALL_SPARE_S;
+    put("{\n  \"name\": ", json_string(outage->row.name), to);
+    put(",\n  \"about\": ", json_string(outage->row.about), to);
+    buf_printf(to, ",\n  \"seed\": %" PRIu64, seed);
+    put(",\n  \"cluster\": ", json_incref(json_object_get(plan->parts, "cluster")), to);
+    put(",\n  \"service\": ", json_incref(json_object_get(plan->parts, "service")), to);
+    put(",\n  \"homes\": ", json_incref(json_object_get(plan->parts, "homes")), to);
+    put(",\n  \"workload\": ",
+        json_pack("{s:O*, s:O*, s:O*, s:s*, s:s*, s:o*, s:o*, s:O*, s:O*}", "exec",
+                  plan->requests == NULL ? plan->program : NULL, "requests", plan->requests,
+                  "headers", plan->header_names, "rate", plan->rate, "units", plan->units,
+                  "must_recover", plan->no_failover ? NULL : json_true(), "needs_sandbox",
+                  plan->needs_sandbox && outage->needs_sandbox ? json_true() : NULL, "no_failover",
+                  plan->no_failover_tables, "tables", plan->only_tables),
+        to);
+    put(",\n  \"env\": ", json_incref(json_object_get(plan->parts, "env")), to);
+    put(",\n  \"values_from\": ", json_incref(plan->values_from), to);
+    put(",\n  \"setup\": ", command_of(plan->setup, plan->setup_words), to);
+    put(",\n  \"setup_timeout\": ", json_string(plan->setup_timeout), to);
+    put(",\n  \"phases\": [\n    ", start_of(plan), to);
+    put(next_phase, json_pack("{s:s, s:o}", "name", "before", "for", before_of(plan, seed)), to);
+    if (outage->earlier_fault != NULL)
+        put(next_phase,
+            json_pack("{s:s, s:o, s:[o]}", "name", "degraded", "for",
+                      json_sprintf("%ds", EARLIER_S), "faults",
+                      fault_of(outage->earlier_fault, plan->region, NULL)),
+            to);
+    put(next_phase,
+        json_pack("{s:s, s:s, s:o}", "name", "loss", "for", plan->down, "faults",
+                  faults_of(plan, outage)),
+        to);
+    put(next_phase,
+        json_pack("{s:s, s:s, s:s}", "name", "after", "do", "heal-all", "for", plan->after), to);
+    put("\n  ],\n  \"expect\": ", thresholds_of(plan, outage), to);
+    put(",\n  \"check\": ", command_of(plan->check, plan->check_words), to);
+    put(",\n  \"check_timeout\": ", json_string(plan->check_timeout), to);
+    if (wall_s > WALL_DEFAULT_S)
+        buf_printf(to, ",\n  \"budgets\": {\"wall\": \"%" PRIu64 "s\"}", wall_s);
+    buf_append_text(to, "\n}\n");
+}

@@ -1,0 +1,345 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Progress goes to standard error, so that standard output holds only the table or its JSON. */
+
+#include "chaos/drill/series.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "chaos/base/os/paths.h"
+#include "chaos/base/os/process.h"
+#include "chaos/base/os/signals.h"
+#include "chaos/base/text/file.h"
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/drill/summary/git.h"
+#include "chaos/report/report.h"
+#include "chaos/run/named_values.h"
+#include "chaos/run/output.h"
+#include "chaos/run/output_guard.h"
+#include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
+#include "conflict/base/check.h"
+
+enum { PROGRESS_MS = 10000 };
+
+static const struct {
+    const char *name;
+    comparison_form *form;
+} files[] = {{COMPARISON_NAME, comparison_json},
+             {"junit.xml", comparison_junit},
+             {"summary.md", comparison_markdown},
+             {REPORT_PAGE_NAME, comparison_page}};
+
+struct job {
+    struct series *series;
+    const struct row_outage *outage;
+    uint64_t seed;
+    struct phrase name; /* of its folder, within the drill's */
+    char *folder, *log;
+    struct process *process; /* NULL: it does not run */
+    struct row row;
+    bool finished;
+};
+
+struct series {
+    const struct series_options *options;
+    struct job *jobs; /* all outages with the first seed, then with the next */
+    uint32_t count, started, running;
+    bool interrupted;
+    bool futile; /* a run has failed before its outage, as the later ones would */
+    struct loop loop;
+    struct signals signals;
+    uv_timer_t timer;
+    uint64_t began_ns;
+    struct buf *error;
+};
+
+/* ---- Progress ---- */
+
+static struct phrase length_text(uint64_t ns)
+{
+    double seconds = (double)ns / 1e9;
+    return seconds < 300 ? text_phrase("%.0f s", seconds) : text_phrase("%.0f min", seconds / 60);
+}
+
+static void tell(const struct series *series, const char *subject, const char *text)
+{
+    if (!series->options->quiet)
+        fprintf(stderr, "[%3.0f s, %u of %u done] %s: %s\n",
+                (double)(uv_hrtime() - series->began_ns) / 1e9, series->started - series->running,
+                series->count, subject, text);
+}
+
+static void on_timer(uv_timer_t *timer)
+{
+    const struct series *series = container_of(timer, struct series, timer);
+    struct buf names cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < series->started; i++)
+        if (series->jobs[i].process != NULL)
+            buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", series->jobs[i].name.text);
+    tell(series, "running", buf_text(&names));
+}
+
+/* ---- Runs ---- */
+
+static void start_jobs(struct series *series);
+
+/* Takes a row only if the run's process has ended with the same verdict. */
+static void take_row(struct job *job, int code)
+{
+    struct series *series = job->series;
+    struct buf error cleanup(buf_deinit) = {0}; /* the run's log has the cause */
+    bool read = row_read(job->folder, job->outage, NULL, &error, &job->row);
+    if (read && (int)job->row.exit == code) {
+        job->row.run = job->name.text;
+    } else {
+        row_deinit(&job->row);
+        row_init_without_run(&job->row, job->outage, job->log);
+    }
+    job->finished = true;
+    series->futile |= job == series->jobs && !job->row.began;
+    tell(series, job->name.text, comparison_result_text(&job->row));
+}
+
+static void on_exited(void *context, int code, int signal)
+{
+    struct job *job = context;
+    struct series *series = job->series;
+    job->process = NULL;
+    series->running--;
+    if (signal != 0)
+        output_recover(job->folder);
+    output_guard_seal(job->folder, OUTPUT_DRILL_RUN);
+    if (!series->interrupted || (signal == 0 && code != OUTCOME_HARNESS))
+        take_row(job, signal != 0 ? -1 : code);
+    start_jobs(series);
+    if (series->running == 0)
+        loop_stop(&series->loop);
+}
+
+static bool prepare(const struct job *job, const char *scenario, struct buf *error)
+{
+    const struct series_options *options = job->series->options;
+    struct buf text cleanup(buf_deinit) = {0};
+    options->write_scenario(options->context, job->outage, job->seed, &text);
+    if (!output_guard_check(job->folder, OUTPUT_DRILL_RUN, NULL, error))
+        return false;
+    if (!paths_make(job->folder, 0755) || !file_write(scenario, buf_view(&text)))
+        return text_fail(error, "%s can't be written: %s", scenario, strerror(errno));
+    return output_guard_mark(job->folder, error);
+}
+
+static bool start(struct job *job, struct buf *error)
+{
+    struct series *series = job->series;
+    struct text_list words cleanup(text_list_deinit) = {0};
+    struct text_list environment cleanup(text_list_deinit) = {0};
+    char *scenario cleanup(text_release) = text_new("%s/scenario.yaml", job->folder);
+    char *self cleanup(text_release) = paths_self();
+    if (!prepare(job, scenario, error))
+        return false;
+    text_list_extend(&words, self, "chaos", "run", "--" SERIES_OPTION, "--quiet", "--out",
+                     job->folder, NULL);
+    text_list_add(&words, "--title=%s: %s", job->outage->name, job->outage->about);
+    if (series->options->publish.no_values)
+        text_list_extend(&words, "--no-values", NULL);
+    text_list_extend(&words, "--", scenario, NULL);
+    named_values_hand_over(series->options->values, &environment);
+    int log cleanup(file_close) = open(job->log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
+    if (log >= 0)
+        job->process = process_start(
+            &series->loop, words.at, (const char *const *)environment.at,
+            &(struct process_events){.exited = on_exited, .context = job, .errors = log});
+    return job->process != NULL ||
+           text_fail(error, "the run in %s can't be started: %s", job->folder, strerror(errno));
+}
+
+static void start_jobs(struct series *series)
+{
+    while (!series->interrupted && !series->futile && series->error->len == 0 &&
+           series->started < series->count && series->running < series->options->jobs &&
+           start(&series->jobs[series->started], series->error)) {
+        const struct job *job = &series->jobs[series->started++];
+        series->running++;
+        tell(series, job->name.text, job->outage->about);
+    }
+}
+
+static void on_signal(void *context, int number)
+{
+    struct series *series = context;
+    if (!series->interrupted)
+        tell(series, "stopping", "the finished rows are kept; press Ctrl-C again to stop at once");
+    series->interrupted = true;
+    for (uint32_t i = 0; i < series->started; i++)
+        if (series->jobs[i].process != NULL)
+            process_signal(series->jobs[i].process, number);
+}
+
+static void run_jobs(struct series *series)
+{
+    const struct series_options *options = series->options;
+    uint32_t rounds = (series->count + options->jobs - 1) / options->jobs;
+    loop_init(&series->loop);
+    signals_init(&series->signals, &series->loop, on_signal, series);
+    check(uv_timer_init(&series->loop.uv, &series->timer) == 0);
+    uv_timer_start(&series->timer, on_timer, PROGRESS_MS, PROGRESS_MS);
+    if (!options->quiet)
+        fprintf(stderr, "%s, %u at a time (--jobs): about %s\n",
+                text_counted(series->count, "run").text, rounds > 1 ? options->jobs : series->count,
+                length_text(options->run_ns * rounds).text);
+    start_jobs(series);
+    if (series->running > 0)
+        loop_run(&series->loop);
+    if (!options->quiet)
+        fputc('\n', stderr);
+    uv_close((uv_handle_t *)&series->timer, NULL);
+    signals_close(&series->signals);
+    loop_deinit(&series->loop);
+    signals_hold();
+}
+
+/* ---- The report ---- */
+
+/* Returns a copy of the worst finished run of one outage. With --repeat, it lists copies of all of
+ * them, which it puts into `runs`. */
+static struct row row_of(const struct series *series, uint32_t outage, struct row *runs)
+{
+    const struct series_options *options = series->options;
+    struct row worst;
+    uint32_t count = 0;
+    row_init_without_run(&worst, options->outages[outage], NULL);
+    for (uint32_t i = outage; i < series->count; i += options->outage_count) {
+        const struct job *job = &series->jobs[i];
+        if (!job->finished)
+            continue;
+        if (count == 0 || row_is_worse(&job->row, &worst))
+            worst = job->row;
+        runs[count++] = job->row;
+    }
+    worst.runs = runs;
+    worst.run_count = options->repeat > 1 ? count : 0;
+    return worst;
+}
+
+static enum outcome_exit report(const struct series *series, const char *commit)
+{
+    const struct series_options *options = series->options;
+    struct row *rows cleanup(array_free) = xcalloc(options->outage_count, sizeof(*rows));
+    struct row *runs cleanup(array_free) = xcalloc(series->count, sizeof(*runs));
+    char *title cleanup(text_release) =
+        text_new("Outages of %s", json_get_text(options->settings, "lose"));
+    struct comparison comparison cleanup(comparison_deinit) = {
+        .title = options->publish.title != NULL ? options->publish.title : title,
+        .rows = {rows, options->outage_count},
+        .date = overview_date((uint64_t)time(NULL) * 1000),
+        .settings = options->settings};
+    for (uint32_t i = 0; i < options->outage_count; i++)
+        rows[i] = row_of(series, i, runs + (size_t)i * options->repeat);
+    comparison_add_tested(
+        &comparison,
+        &(struct comparison_plan){options->scenario, options->thresholds, commit, options->repeat});
+    comparison_conclude(&comparison, series->interrupted || series->error->len > 0,
+                        options->warning);
+    bool written = comparison_publish(&comparison, &options->publish);
+    for (size_t i = 0; i < array_len(files); i++) {
+        char *path cleanup(text_release) = text_new("%s/%s", options->directory, files[i].name);
+        written &= comparison_write(&comparison, files[i].form, path);
+    }
+    comparison_print(&comparison, options->json);
+    if (written && !options->json)
+        printf("report: %s/" REPORT_PAGE_NAME "\n", options->directory);
+    return written ? comparison.exit : OUTCOME_HARNESS;
+}
+
+/* ---- An earlier drill ---- */
+
+/* Adds the row's folder if it is an unchanged run right in the drill's own. It follows no link. */
+static void list_run(const char *directory, const json_t *row, struct text_list *to)
+{
+    const char *name = json_get_text_or(row, "run", "");
+    char *folder cleanup(text_release) = text_new("%s/%s", directory, name);
+    struct buf ignored cleanup(buf_deinit) = {0};
+    struct stat status;
+    if (*name != 0 && strpbrk(name, "./") == NULL && lstat(folder, &status) == 0 &&
+        S_ISDIR(status.st_mode) && output_guard_check(folder, OUTPUT_DRILL_RUN, NULL, &ignored))
+        text_list_extend(to, folder, NULL);
+}
+
+/* Removes the summary and the runs of an earlier drill, so that nobody takes them for this one's.
+ * It checks all folders first, so a drill that is refused has removed nothing. */
+static bool clear_earlier(const struct series *series, struct buf *error)
+{
+    const char *directory = series->options->directory;
+    struct text_list folders cleanup(text_list_deinit) = {0};
+    struct buf ignored cleanup(buf_deinit) = {0};
+    json_t *earlier cleanup(json_decrefp) = compare_read_summary(directory, &ignored);
+    json_each(row, json_object_get(earlier, "rows")) {
+        list_run(directory, row, &folders);
+        json_each(run, json_object_get(row, "runs"))
+            list_run(directory, run, &folders);
+    }
+    for (uint32_t i = 0; i < series->count; i++) {
+        if (!output_guard_check(series->jobs[i].folder, OUTPUT_DRILL_RUN, NULL, error))
+            return false;
+        text_list_extend(&folders, series->jobs[i].folder, NULL);
+    }
+    for (uint32_t i = 0; i < folders.count; i++) {
+        output_recover(folders.at[i]);
+        if (!output_guard_clear(folders.at[i], OUTPUT_DRILL_RUN, error))
+            return false;
+    }
+    return output_guard_clear(directory, OUTPUT_DRILL, error);
+}
+
+/* ---- The whole ---- */
+
+static enum outcome_exit run_all(const struct series_options *options, struct buf *error)
+{
+    char *commit cleanup(text_release) = git_describe_new();
+    struct series series = {options, .count = options->outage_count * options->repeat,
+                            .began_ns = uv_hrtime(), .error = error};
+    enum outcome_exit exit = OUTCOME_HARNESS;
+    series.jobs = xcalloc(series.count, sizeof(*series.jobs));
+    for (uint32_t i = 0; i < series.count; i++) {
+        struct job *job = &series.jobs[i];
+        *job = (struct job){&series, options->outages[i % options->outage_count],
+                            .seed = options->seed + i / options->outage_count};
+        job->name = options->repeat > 1 ? text_phrase("%s-%" PRIu64, job->outage->name, job->seed)
+                                        : text_phrase("%s", job->outage->name);
+        job->folder = text_new("%s/%s", options->directory, job->name.text);
+        job->log = text_new("%s/run.log", job->folder);
+    }
+    if (clear_earlier(&series, error)) {
+        run_jobs(&series);
+        exit = report(&series, commit);
+        signals_release();
+    }
+    for (uint32_t i = 0; i < series.count; i++) {
+        row_deinit(&series.jobs[i].row);
+        free(series.jobs[i].folder);
+        free(series.jobs[i].log);
+    }
+    free(series.jobs);
+    return exit;
+}
+
+enum outcome_exit series_run(const struct series_options *options, struct buf *error)
+{
+    struct output output;
+    enum outcome_exit exit = OUTCOME_HARNESS;
+    char *events cleanup(text_release) = text_new("%s/" REPORT_EVENTS_NAME, options->directory);
+    if (access(events, F_OK) == 0) {
+        buf_printf(error, "%s holds a single run: choose another place with --out DIR",
+                   options->directory);
+        return exit;
+    }
+    if (output_open(&output, options->directory, options->directory, OUTPUT_DRILL, NULL, error))
+        exit = run_all(options, error);
+    output_close(&output, false);
+    return exit;
+}

@@ -1,0 +1,34 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef DRILL_SERIES_H
+#define DRILL_SERIES_H
+
+/* Runs the scenarios of a drill's outages, and reports them as one comparison. Each run is a
+ * process of `tidemark chaos run`, because a run owns its signals and its environment. */
+
+#include "chaos/drill/summary/comparison.h"
+#include "chaos/run/campaign/publish.h"
+
+#define SERIES_OPTION "drill-row" /* of `chaos run`: the thresholds were typed as options */
+enum { SERIES_JOBS_MAX = 64 };
+
+struct series_options {
+    const struct row_outage *const *outages;
+    uint32_t outage_count, repeat, jobs;
+    uint64_t seed; /* of each outage's first run */
+    void (*write_scenario)(void *context, const struct row_outage *outage, uint64_t seed,
+                           struct buf *to);
+    void *context;
+    const struct scenario *scenario; /* of the first outage */
+    const json_t *values;            /* of its variables and headers: named_values.h */
+    json_t *settings; /* the drill's options as texts, with `lose`, `for` and perhaps `tables` */
+    const char *thresholds; /* as options, for people */
+    uint64_t run_ns;        /* about how long one run takes */
+    const char *warning;    /* for the summary; may be NULL */
+    const char *directory;
+    struct publish publish;
+    bool quiet, json;
+};
+
+enum outcome_exit series_run(const struct series_options *options, struct buf *error);
+
+#endif

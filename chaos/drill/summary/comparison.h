@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef DRILL_SUMMARY_COMPARISON_H
+#define DRILL_SUMMARY_COMPARISON_H
+
+/* Puts saved runs side by side, one row each, for `drill` and `compare`. Only a drill's
+ * comparison has a verdict. The forms (terminal, page, Markdown, JUnit and JSON) only print it. */
+
+#include "chaos/drill/summary/row.h"
+#include "chaos/report/summary/overview.h"
+
+#define COMPARISON_NAME "outages.json" /* in a drill's folder */
+enum { COMPARISON_VERSION = 1, COMPARISON_REPEAT_MAX = 100 };
+
+struct rows {
+    const struct row *at;
+    uint32_t count;
+};
+
+#define rows_each(each, all)                                                                       \
+    for (const struct row *each = (all).at; each != NULL && each < (all).at + (all).count; each++)
+
+/* An objective over all outages that it applies to. */
+struct objective {
+    const char *name;      /* "RTO" or "RPO" */
+    const char *threshold; /* NULL: none was set */
+    enum objective_result result;
+    uint32_t counts[OBJECTIVE_MISSED + 1], outages;
+    const char *label, *text; /* "RTO 60 s", and "missed in 7 of 8 outages (worst 131 s)." */
+};
+
+/* The rows that did not pass for one reason. */
+struct finding {
+    const struct row *row; /* whose figures, output and command are shown */
+    const struct row_problem *problem;
+    enum outcome_exit exit; /* the gravest of all its rows */
+    json_t *outages;        /* their names */
+    const char *names, *text;
+    json_t *logs, *output; /* as a row's; may be NULL */
+};
+
+/* It borrows its rows. Lists of lines are those of overview_add, and may be NULL. */
+struct comparison {
+    struct arena arena;
+    const char *title, *footnote;
+    struct rows rows;
+    json_t *tested, *remarks; /* lines */
+    json_t *differences;      /* only of `compare`; the rest is only of a drill */
+
+    const char *verdict;
+    enum outcome_exit exit;
+    bool warned;
+    struct phrase date;
+    json_t *settings; /* borrowed */
+    json_t *setup;    /* borrowed from a row; may be NULL */
+    struct objective objectives[OBJECTIVE_COUNT];
+    struct finding *findings;
+    uint32_t objective_count, finding_count, finding_cap;
+};
+
+void comparison_deinit(struct comparison *comparison);
+
+/* ---- compare.c ---- */
+
+struct compared {
+    struct comparison comparison;
+    struct row *rows;
+    uint32_t count, cap;
+};
+
+/* Compares the folders of runs and drills. False: `error` says why. Deinit it either way. */
+bool compare_folders(const char *const *folders, uint32_t count, const char *title,
+                     struct buf *error, struct compared *ret);
+void compared_deinit(struct compared *compared);
+/* Reads the summary in a drill's folder. NULL: `error` says why. */
+json_t *compare_read_summary(const char *folder, struct buf *error);
+
+/* ---- verdict.c, and its parts in objectives.c and findings.c ---- */
+
+/* Gives a drill's comparison its verdict, objectives, findings and remarks. `warning` is of the
+ * whole drill, or NULL. */
+void comparison_conclude(struct comparison *comparison, bool interrupted, const char *warning);
+void comparison_add_objectives(struct comparison *comparison);
+void comparison_add_findings(struct comparison *comparison);
+
+/* ---- tested.c ---- */
+
+/* What a drill was told to do. */
+struct comparison_plan {
+    const struct scenario *scenario; /* of any of its outages */
+    const char *thresholds;
+    const char *commit; /* of git_describe_new; may be NULL */
+    uint32_t repeat;
+};
+
+/* Lists what was tested and assumed. It needs the rows and the settings. */
+void comparison_add_tested(struct comparison *comparison, const struct comparison_plan *plan);
+
+/* ---- cells.c ---- */
+
+struct comparison_column {
+    const char *key, *heading;
+    void (*print)(const struct row *row, struct buf *to); /* nothing: the cell is empty */
+    bool (*is_needed)(const struct row *row); /* NULL: by any row whose cell is not empty */
+    bool is_link, is_result;
+};
+/* Steps through the columns that some row needs. NULL begins and ends the walk. */
+const struct comparison_column *comparison_next_column(struct rows rows,
+                                                       const struct comparison_column *column);
+#define comparison_each_column(column, rows)                                                       \
+    for (const struct comparison_column *column = NULL;                                            \
+         (column = comparison_next_column(rows, column)) != NULL;)
+/* Returns a cell, or its heading if `row` is NULL. The text lasts until `scratch` is used again. */
+const char *comparison_cell(const struct row *row, const struct comparison_column *column,
+                            struct buf *scratch);
+/* "3.0 s", "1 to 2", "at least 5" */
+struct phrase comparison_range_text(enum scenario_metric metric, struct range range);
+const char *comparison_result_text(const struct row *row);
+/* As facts_exit, but a pass may be "warning". */
+const char *comparison_conclusion(enum outcome_exit exit, bool warned);
+/* Whether the row's lost writes get a mark, because --rpo does not judge them. */
+bool comparison_marks_lost(const struct row *row);
+
+/* ---- forms.c, form_json.c and page.c. Links to the runs start at the folder `base` ---- */
+
+/* Appends the relative URL of the page of the row's run. False: it has none, or `base` is NULL. */
+bool comparison_link(const struct row *row, const char *base, struct buf *to);
+/* These two return new lists of lines. */
+json_t *comparison_setup_lines(const struct comparison *comparison);
+json_t *comparison_objective_lines(const struct comparison *comparison);
+
+void comparison_print(const struct comparison *comparison, bool as_json);
+typedef void comparison_form(const struct comparison *comparison, const char *base, struct buf *to);
+comparison_form comparison_json, comparison_markdown, comparison_junit, comparison_page;
+/* These two say on standard error why they fail. The second writes the file of --markdown. */
+bool comparison_write(const struct comparison *comparison, comparison_form *form, const char *path);
+struct publish;
+bool comparison_publish(const struct comparison *comparison, const struct publish *publish);
+
+#endif

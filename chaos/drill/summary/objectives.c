@@ -1,0 +1,139 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Says in one line each whether a drill has met the RTO and the RPO. An objective is met only if
+ * each outage that it applies to has shown that. */
+
+#include "chaos/drill/summary/comparison.h"
+
+#include "conflict/base/alloc.h"
+
+static bool applies(enum objective_kind kind, const struct row *row)
+{
+    return kind == OBJECTIVE_RTO || row->outage->judges_rpo;
+}
+
+/* The bound that a report shows first. */
+static double size_of(struct range range)
+{
+    return isfinite(range.most) ? range.most : range.least;
+}
+
+static void keep_worse(struct range *worst, struct range range)
+{
+    if (range.measured && (!worst->measured || size_of(range) > size_of(*worst)))
+        *worst = range;
+}
+
+struct worst {
+    struct range time, count;
+    uint64_t lag_ns, stayed_ns;
+    bool open; /* some run has no upper bound */
+};
+
+/* Returns the gravest result of the row's runs, as the worst run may be so for another reason. */
+static enum objective_result read_row(enum objective_kind kind, const struct row *row,
+                                      struct objective *objective, struct worst *worst)
+{
+    const struct rows runs = {row->run_count > 0 ? row->runs : row,
+                              row->run_count > 0 ? row->run_count : 1};
+    enum objective_result result = OBJECTIVE_MET;
+    rows_each(run, runs) {
+        const struct row_objective *own = &run->objectives[kind];
+        const enum objective_result found =
+            own->result != OBJECTIVE_UNSET && run->began ? own->result : OBJECTIVE_UNKNOWN;
+        result = found > result ? found : result;
+        objective->threshold = own->threshold != NULL ? own->threshold : objective->threshold;
+        if (!run->began || run->exit == OUTCOME_HARNESS)
+            continue;
+        keep_worse(&worst->time, own->time);
+        keep_worse(&worst->count, own->count);
+        numbers_raise(&worst->lag_ns, run->lag_ns);
+        worst->open |= isinf(own->time.most);
+        if (run->failover_kind == ROW_STAYED && own->result != OBJECTIVE_MET)
+            numbers_raise(&worst->stayed_ns, run->stayed_ns);
+    }
+    return result;
+}
+
+static void append_result(const struct objective *objective, uint32_t row_count, struct buf *to)
+{
+    const uint32_t missed = objective->counts[OBJECTIVE_MISSED];
+    const uint32_t unknown = objective->counts[OBJECTIVE_UNKNOWN];
+    const bool of_some = objective->outages < row_count;
+    const struct phrase all = text_phrase(of_some ? "the %s that it applies to" : "%s",
+                                          text_counted(objective->outages, "outage").text);
+    if (objective->result == OBJECTIVE_MET)
+        buf_printf(to, "met in %s%s", !of_some && row_count > 2 ? "all " : "", all.text);
+    else if (objective->outages == 1)
+        buf_printf(to, "%s in %s", missed > 0 ? "missed" : "unknown", all.text);
+    else if (missed > 0 && unknown > 0)
+        buf_printf(to, "missed in %u and unknown in %u of %s", missed, unknown, all.text);
+    else
+        buf_printf(to, "%s in %u of %s", missed > 0 ? "missed" : "unknown", missed + unknown,
+                   all.text);
+}
+
+static void append_worst_time(struct worst worst, struct buf *to)
+{
+    if (worst.open)
+        worst.time = range_between(worst.time.least, INFINITY, RANGE_PARTLY_MEASURED);
+    if (worst.stayed_ns > 0)
+        buf_printf(to, " (worst: no recovery within %s)",
+                   facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text);
+    else if (size_of(worst.time) > 0)
+        buf_printf(to, " (worst: %s)", comparison_range_text(METRIC_FAILOVER, worst.time).text);
+}
+
+static void append_worst_loss(struct worst worst, bool has_threshold, struct buf *to)
+{
+    const struct phrase lag = facts_text(METRIC_RPO_TIME, (double)worst.lag_ns);
+    if (!worst.count.measured)
+        return;
+    buf_printf(to, " (worst: %s write%s", comparison_range_text(METRIC_RPO_COUNT, worst.count).text,
+               worst.count.most == 1 ? "" : "s");
+    if (worst.count.least > 0)
+        buf_printf(to, ", %s", comparison_range_text(METRIC_RPO_TIME, worst.time).text);
+    if (worst.lag_ns == 0)
+        buf_append_u8(to, ')');
+    else
+        buf_printf(to, has_threshold ? "), if replication lags by %s" : ", with a lag of %s)",
+                   lag.text);
+}
+
+static void add_objective(struct comparison *comparison, enum objective_kind kind)
+{
+    struct objective objective = {.name = kind == OBJECTIVE_RTO ? "RTO" : "RPO"};
+    struct worst worst = {0};
+    struct buf label cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
+    rows_each(row, comparison->rows) {
+        if (!applies(kind, row))
+            continue;
+        const enum objective_result result = read_row(kind, row, &objective, &worst);
+        objective.result = result > objective.result ? result : objective.result;
+        objective.counts[result]++;
+        objective.outages++;
+    }
+    if (objective.threshold == NULL && !worst.time.measured)
+        return;
+    buf_append_text(&label, objective.name);
+    if (objective.threshold != NULL) {
+        buf_printf(&label, " %s", objective.threshold);
+        append_result(&objective, comparison->rows.count, &text);
+    } else {
+        objective = (struct objective){objective.name, .outages = objective.outages};
+        buf_printf(&text, "no objective is set: add --%s", kind == OBJECTIVE_RTO ? "rto" : "rpo");
+    }
+    if (kind == OBJECTIVE_RTO)
+        append_worst_time(worst, &text);
+    else
+        append_worst_loss(worst, objective.threshold != NULL, &text);
+    buf_append_u8(&text, '.');
+    objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));
+    objective.text = bytes_copy_text(&comparison->arena, buf_view(&text));
+    comparison->objectives[comparison->objective_count++] = objective;
+}
+
+void comparison_add_objectives(struct comparison *comparison)
+{
+    for (enum objective_kind kind = 0; kind < OBJECTIVE_COUNT; kind++)
+        add_objective(comparison, kind);
+}

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef DRILL_SUMMARY_ROW_H
+#define DRILL_SUMMARY_ROW_H
+
+/* What a comparison keeps of one saved run: its figures, its result, and the notes that a summary
+ * shows. Figures stay numbers until cells.c prints them. */
+
+#include "chaos/checker/measure/outcome.h"
+#include "chaos/report/note.h"
+#include "chaos/report/steps.h"
+
+/* What a drill knows of a row, beyond the files of its run. */
+struct row_outage {
+    const char *name, *about;
+    bool judges_rpo; /* otherwise the fault decides how many writes are stranded */
+    bool fails_connects, by_chance;
+};
+
+enum row_failover { ROW_TIMED, ROW_NO_ERRORS, ROW_STAYED, ROW_CRASHED };
+
+/* The gravest comes last. */
+enum objective_result { OBJECTIVE_UNSET, OBJECTIVE_MET, OBJECTIVE_UNKNOWN, OBJECTIVE_MISSED };
+enum objective_kind { OBJECTIVE_RTO, OBJECTIVE_RPO, OBJECTIVE_COUNT };
+
+struct row_objective {
+    enum objective_result result;
+    const char *threshold;    /* "60 s", "5 s and 10 writes of table orders"; NULL: it is unset */
+    struct range time, count; /* of the judged tables. The RTO has no count. */
+};
+
+/* One reason why a row did not pass. Rows with the same key share one finding. */
+struct row_problem {
+    const char *key;
+    const char *code; /* of its note; NULL: it has none */
+    const char *text, *advice;
+    enum outcome_exit exit;
+    uint32_t details; /* how many facts its note has */
+    bool is_cause;
+    bool has_output; /* the row's logs belong to it */
+};
+
+struct row_remark {
+    const char *code, *text, *advice;
+    bool warns;
+};
+
+/* Texts lie in the arena, and may be NULL. A row without a folder has no run and no figures. */
+struct row {
+    struct arena arena;
+    const struct row_outage *outage; /* NULL: it has no verdict */
+    const char *name, *about, *folder, *command, *assumed;
+    const char *run;    /* the name of its folder within the drill's */
+    const char *source; /* the folder that `compare` was given */
+
+    bool began; /* its outage */
+    uint64_t length_ns, lag_ns;
+    enum row_failover failover_kind;
+    uint64_t stayed_ns; /* of ROW_STAYED */
+    struct range failover, lost, lost_age, overwritten, missing, write_p50, write_p99;
+    uint64_t operations, failed_operations;
+    uint32_t affected[HARM_COUNT][2]; /* certainly, and perhaps */
+    bool has_check;
+    enum verdict_kind check;
+    struct row_objective objectives[OBJECTIVE_COUNT];
+    json_t *figures, *bounds; /* as in figures.json */
+
+    struct step_counts steps;
+    struct user_span outage_span; /* all zero: there was none */
+    uint64_t rto_ns;              /* the threshold; 0: there is none */
+
+    enum outcome_exit exit;
+    bool warned;
+    const char *reason;
+    struct row_problem *problems;
+    struct row_remark *remarks;
+    uint32_t problem_count, remark_count;
+    json_t *setup;  /* a list of lines */
+    json_t *logs;   /* the paths of those that may explain its result */
+    json_t *output; /* their last lines, which only the terminal shows */
+
+    const struct row *runs; /* with --repeat, all finished ones; this row is a copy of the worst */
+    uint32_t run_count;
+};
+
+/* ---- row.c ---- */
+
+/* Judges the saved run again. `outage` is NULL for a row without a verdict. The run's settings are
+ * added to `settings`, unless that is NULL: each as its value, and the text to show for it.
+ * False: `error` says why, and there is nothing to deinit. */
+bool row_read(const char *folder, const struct row_outage *outage, json_t *settings,
+              struct buf *error, struct row *ret);
+/* Makes the row of a run that left no report but this log, or with NULL of one that is not run. */
+void row_init_without_run(struct row *row, const struct row_outage *outage, const char *log);
+void row_deinit(struct row *row);
+bool row_is_worse(const struct row *row, const struct row *other);
+
+/* ---- The parts of row_read ---- */
+
+struct row_reader {
+    struct row *row;
+    const struct outcome *outcome;
+};
+
+/* Copies a text into the row, as clean UTF-8. Takes NULL. */
+const char *row_keep(struct row *row, const char *text);
+/* Appends the text as a sentence, after a space if `to` has one already. */
+void row_append_sentence(const char *text, struct buf *to);
+
+/* row_problems.c: fills `reason` and `problems`. */
+void row_find_problems(struct row_reader *reader);
+/* row_evidence.c: fills `setup`, `logs`, `output` and `remarks`. It needs the problems. */
+void row_quote_evidence(struct row_reader *reader);
+/* Adds a log to `logs` and `output`, unless it is empty. */
+void row_add_log(struct row *row, const char *path);
+
+#endif

@@ -1,0 +1,154 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Lists what a drill has tested and assumed, so that its summary can be read without its command.
+ * Of headers and variables it gives only the names, and of requests only the method and the path.
+ */
+
+#include "chaos/drill/summary/comparison.h"
+
+#include <unistd.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/mask.h"
+#include "chaos/run/run.h"
+#include "conflict/base/alloc.h"
+
+enum { COMMAND_BYTES_SHOWN = 200, NAME_BYTES_SHOWN = 60, NAMES_SHOWN_MAX = 8 };
+
+static void add_line(struct comparison *comparison, const char *label, struct buf *text)
+{
+    if (text->len > 0)
+        overview_add(&comparison->tested, "plain", label, buf_text(text));
+    buf_reset(text);
+}
+
+/* Appends a command's program, and those of its other words that name a file. Any other word may
+ * be a secret, so "…" stands for it. `words` may be NULL. */
+static void append_command(const char *const *words, struct buf *to)
+{
+    struct buf whole cleanup(buf_deinit) = {0}, shown cleanup(buf_deinit) = {0};
+    bool left_out = false;
+    if (words == NULL)
+        return;
+    const bool of_shell = strcmp(words[0], "/bin/sh") == 0 && words[1] != NULL &&
+                          strcmp(words[1], "-c") == 0 && words[2] != NULL;
+    for (words += of_shell ? 2 : 0; *words != NULL; words++)
+        buf_printf(&whole, "%s ", *words);
+    for (char *rest = (char *)buf_text(&whole), *word; (word = strsep(&rest, " \t\n")) != NULL;) {
+        word += strspn(word, "'\"");
+        word[strcspn(word, "'\"")] = 0;
+        if (*word == 0)
+            continue;
+        const bool shows = (shown.len == 0 && strchr(word, '=') == NULL) || access(word, F_OK) == 0;
+        if (shows || !left_out)
+            buf_printf(&shown, "%s%s", shown.len > 0 ? " " : "", shows ? word : "…");
+        left_out = !shows;
+    }
+    text_line(buf_view(&shown), COMMAND_BYTES_SHOWN, to);
+}
+
+/* Lists the start of each text: up to one of the characters of `ends`, perhaps in its second word.
+ */
+static void append_starts(const struct mask *mask, struct scenario_texts texts, bool two_words,
+                          const char *ends, struct buf *to)
+{
+    for (uint32_t i = 0; i < texts.count && i < NAMES_SHOWN_MAX; i++) {
+        struct buf masked cleanup(buf_deinit) = {0};
+        mask_append(mask, bytes_text(texts.at[i]), &masked);
+        const char *text = buf_text(&masked);
+        size_t len = two_words ? strcspn(text, " \t") : 0;
+        len += strspn(text + len, " \t");
+        buf_append_text(to, i > 0 ? ", " : "");
+        text_line(bytes_make(text, len + strcspn(text + len, ends)), NAME_BYTES_SHOWN, to);
+    }
+    if (texts.count > NAMES_SHOWN_MAX)
+        buf_printf(to, " and %u more", texts.count - NAMES_SHOWN_MAX);
+}
+
+static void append_service(const struct scenario *scenario, struct buf *to)
+{
+    append_command(scenario->service.exec, to);
+    for (uint8_t i = 0; i < SERVICE_REGIONS_MAX; i++)
+        if (scenario->service.addresses[i] != NULL)
+            buf_printf(to, "%s%s at %s", to->len > 0 ? "; " : "", scenario->cluster.region[i].name,
+                       scenario->service.addresses[i]);
+}
+
+static void append_requests(const struct scenario *scenario, struct buf *to)
+{
+    const struct scenario_workload *workload = &scenario->workload;
+    if (workload->requests.count == 0)
+        return;
+    buf_printf(to, "%g request%s a second: ", workload->rate, workload->rate == 1 ? "" : "s");
+    struct mask *mask = run_mask_new(scenario); /* a path may repeat a value */
+    append_starts(mask, workload->requests, true, " \t\r\n?", to);
+    mask_free(mask);
+    if (workload->headers.count > 0)
+        buf_append_text(to, ". Headers: ");
+    append_starts(NULL, workload->headers, false, ":", to);
+}
+
+static void append_routing(const struct service_settings *service, struct buf *to)
+{
+    if (service->regions == 0)
+        return;
+    buf_printf(to, "The policy is `%s`, and the DNS TTL is %g s. ",
+               service_policy_name(service->policy), (double)service->ttl_ns / 1e9);
+    if (service->stragglers > 0)
+        buf_printf(to, "%g %% of the users move %g s later. ", service->stragglers * 100,
+                   (double)service->straggle_ns / 1e9);
+    buf_printf(to, "%s %s%s ", text_counted(service->checkers, "health checker").text,
+               service->health != NULL ? "request" : "open", service->checkers == 1 ? "s" : "");
+    text_line(bytes_text(service->health != NULL ? service->health : "a TCP connection"),
+              NAME_BYTES_SHOWN, to);
+    buf_printf(to, " every %g s. A Region is unhealthy after %s%s.",
+               (double)service->interval_ns / 1e9, text_counted(service->threshold, "failure").text,
+               service->threshold > 1 ? " in a row" : "");
+}
+
+static void append_assumed(const struct comparison *comparison, uint32_t repeat, struct buf *to)
+{
+    const char *links = NULL, *by_chance = NULL;
+    rows_each(row, comparison->rows) {
+        links = links != NULL ? links : row->assumed;
+        by_chance = row->outage->by_chance && row->began ? row->name : by_chance;
+    }
+    buf_printf(to, "Each outage of %s lasts %s", json_get_text(comparison->settings, "lose"),
+               json_get_text(comparison->settings, "for"));
+    if (repeat > 1)
+        buf_printf(to, ", and its row shows the worst of %u runs", repeat);
+    buf_printf(to, ".%s%s", links != NULL ? " " : "", links != NULL ? links : "");
+    if (repeat == 1 && by_chance != NULL)
+        buf_printf(to, " The result of `%s` varies from run to run: try it with --repeat 4.",
+                   by_chance);
+}
+
+void comparison_add_tested(struct comparison *comparison, const struct comparison_plan *plan)
+{
+    const struct scenario *scenario = plan->scenario;
+    struct buf text cleanup(buf_deinit) = {0};
+    buf_append_text(&text, "A local rehearsal, not run on AWS. It tests only DynamoDB.");
+    buf_append_text(&text, scenario->cluster.sandbox ? "" : " It ran without the sandbox.");
+    add_line(comparison, "Scope", &text);
+    append_service(scenario, &text);
+    add_line(comparison, "Service", &text);
+    append_command(scenario->workload.exec, &text);
+    append_requests(scenario, &text);
+    add_line(comparison, scenario->service.regions != 0 ? "Load" : "Program", &text);
+    append_routing(&scenario->service, &text);
+    add_line(comparison, "Routing", &text);
+    buf_append_text(&text, json_get_text_or(comparison->settings, "tables", ""));
+    add_line(comparison, "Tables", &text);
+    append_assumed(comparison, plan->repeat, &text);
+    add_line(comparison, "Assumed", &text);
+    buf_append_text(&text, plan->thresholds);
+    add_line(comparison, "Thresholds", &text);
+    append_command(scenario->setup, &text);
+    add_line(comparison, "Seeded by", &text);
+    append_command(scenario->user_check, &text);
+    add_line(comparison, "Checked by", &text);
+    append_starts(NULL, scenario->variables, false, "=", &text);
+    add_line(comparison, "Variables", &text);
+    buf_printf(&text, "%s%sTidemark " TIDEMARK_VERSION ".",
+               plan->commit != NULL ? plan->commit : "", plan->commit != NULL ? " " : "");
+    add_line(comparison, "Versions", &text);
+}

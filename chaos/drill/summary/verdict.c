@@ -1,0 +1,149 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Sums up the rows of a drill: its verdict, and the remarks and warnings of all rows. */
+
+#include "chaos/drill/summary/comparison.h"
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/report/report.h"
+#include "chaos/run/campaign/campaign.h"
+#include "conflict/base/alloc.h"
+
+void comparison_deinit(struct comparison *comparison)
+{
+    for (uint32_t i = 0; i < comparison->finding_count; i++) {
+        json_decref(comparison->findings[i].outages);
+        json_decref(comparison->findings[i].logs);
+        json_decref(comparison->findings[i].output);
+    }
+    free(comparison->findings);
+    json_decref(comparison->tested);
+    json_decref(comparison->remarks);
+    json_decref(comparison->differences);
+    arena_deinit(&comparison->arena);
+}
+
+/* ---- Remarks ---- */
+
+static void append_harms(const struct row *row, struct buf *to)
+{
+    for (size_t doubtful = 0; doubtful < 2; doubtful++)
+        for (size_t harm = 0; harm < HARM_COUNT; harm++)
+            if (row->affected[harm][doubtful] > 0)
+                buf_printf(to, "%s%s %s%s", to->len > 0 ? ", " : "",
+                           text_count(row->affected[harm][doubtful]).text,
+                           doubtful ? "perhaps " : "", affected_harms[harm]);
+}
+
+static void add_affected(struct comparison *comparison)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    const struct row *worst = NULL;
+    buf_append_text(&text, "Some operations succeeded for the user, although something went wrong "
+                           "with their writes.");
+    rows_each(row, comparison->rows) {
+        struct buf harms cleanup(buf_deinit) = {0};
+        append_harms(row, &harms);
+        if (harms.len == 0)
+            continue;
+        buf_printf(&text, " Outage %s: %s.", row->name, buf_text(&harms));
+        worst = worst == NULL || row_is_worse(row, worst) ? row : worst;
+    }
+    if (worst == NULL)
+        return;
+    buf_printf(&text, " Each outage's folder lists them, such as %s/" REPORT_AFFECTED_NAME ".",
+               worst->folder);
+    overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
+}
+
+/* Returns the object under this key, which it adds if needed. */
+static json_t *object_under(json_t *object, const char *key)
+{
+    if (json_object_get(object, key) == NULL)
+        json_object_set_new(object, key, json_object());
+    return json_object_get(object, key);
+}
+
+static void append_names(json_t *names, struct buf *to)
+{
+    const size_t start = to->len;
+    json_each_member(name, ignored, names)
+        buf_printf(to, "%s%s", to->len > start ? ", " : start > 0 ? " " : "", name);
+}
+
+/* `texts` has the names of the rows under each text. Of many notes, one stands for all. */
+static void append_texts(json_t *texts, bool all, struct buf *to)
+{
+    json_t *everyone cleanup(json_decrefp) = json_object();
+    json_each_member(text, names, texts) {
+        json_object_update(everyone, names);
+        if (all) {
+            append_names(names, to);
+            buf_printf(to, ": %s", text);
+        }
+    }
+    if (all)
+        return;
+    append_names(everyone, to);
+    buf_printf(to, ": %s (These figures are from the outage %s.)",
+               json_object_iter_key(json_object_iter(texts)),
+               json_object_iter_key(json_object_iter(everyone)));
+}
+
+/* Gives each code one line: its texts after the rows that have them, and its advice once. */
+static void add_notes(struct comparison *comparison, bool warnings)
+{
+    json_t *by_code cleanup(json_decrefp) = json_object();
+    rows_each(row, comparison->rows)
+        for (const struct row_remark *remark = row->remarks;
+             remark != NULL && remark < row->remarks + row->remark_count; remark++) {
+            if (remark->warns != warnings)
+                continue;
+            json_t *group = object_under(by_code, remark->code);
+            json_object_set(object_under(object_under(group, "texts"), remark->text), row->name,
+                            json_true());
+            if (remark->advice != NULL)
+                note_set_text(group, "advice", remark->advice);
+        }
+    json_each_member(code, group, by_code) {
+        struct buf line cleanup(buf_deinit) = {0};
+        json_t *texts = json_object_get(group, "texts");
+        append_texts(texts, warnings || json_object_size(texts) <= 2, &line);
+        if (json_get_text(group, "advice") != NULL)
+            buf_printf(&line, " %s", json_get_text(group, "advice"));
+        overview_add(&comparison->remarks, warnings ? "warning" : "plain",
+                     warnings ? "Warning" : "Note", buf_text(&line));
+    }
+}
+
+/* ---- The verdict ---- */
+
+void comparison_conclude(struct comparison *comparison, bool interrupted, const char *warning)
+{
+    struct buf verdict cleanup(buf_deinit) = {0};
+    uint64_t results[OUTCOME_SLOW + 1] = {[OUTCOME_HARNESS] = interrupted}, warned = 0;
+    rows_each(row, comparison->rows) {
+        results[row->exit]++;
+        warned += row->exit == OUTCOME_PASS && row->warned;
+        if (comparison->setup == NULL && json_array_size(row->setup) > 0)
+            comparison->setup = row->setup; /* all runs share one set-up */
+        if (comparison_marks_lost(row))
+            comparison->footnote =
+                "* This outage holds back replication on purpose, so the RPO is not applied to it.";
+    }
+    comparison->exit = campaign_gravest(results);
+    comparison->warned = warned > 0;
+    comparison_add_objectives(comparison);
+    comparison_add_findings(comparison);
+    buf_printf(&verdict, "%s%s of %s passed", interrupted ? "The drill was interrupted. " : "",
+               text_count(results[OUTCOME_PASS]).text,
+               text_counted(comparison->rows.count, "outage").text);
+    if (warned > 0)
+        buf_printf(&verdict, ", %s with a warning", text_count(warned).text);
+    buf_append_u8(&verdict, '.');
+    comparison->verdict = bytes_copy_text(&comparison->arena, buf_view(&verdict));
+    if (warning != NULL)
+        overview_add(&comparison->remarks, "warning", "Warning", warning);
+    add_notes(comparison, true);
+    add_affected(comparison);
+    add_notes(comparison, false);
+}

@@ -1,0 +1,30 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef FRONT_DOOR_DOOR_ENDPOINT_H
+#define FRONT_DOOR_DOOR_ENDPOINT_H
+
+/* A Region's endpoint is a further listener of the front door that serves only this Region. So
+ * connecting to it can fail, as on AWS: it refuses connections or drops their packets, as the
+ * Region's state and faults ask. The endpoint records when it was unreachable, because a refused
+ * connect leaves no trace. Dropped connects and failed lookups get rows in the journal. */
+
+#include "chaos/front_door/door.h"
+
+struct door_listener_config {
+    int fd;                        /* bound by its port's number, with SO_REUSEADDR; it is taken */
+    struct region_process *region; /* NULL: it serves all Regions, and never fails */
+    struct region_process *caller; /* in which its clients run; NULL: unknown */
+    pid_t network;                 /* a process in the socket's network namespace; 0: ours */
+};
+
+/* Listens until the door closes. Returns 0 or a negative errno. */
+int door_add_listener(struct door *door, const struct door_listener_config *config);
+/* NULL: the request came to the door's own port, or from a guest. */
+const struct door_listener_config *door_listener_of(const struct exchange *exchange);
+/* Whether a lookup of the Region's DynamoDB names succeeds now. Records it if it does not. */
+bool door_resolve(struct door *door, const struct region_process *region);
+/* Whether the Region's endpoint has had a request since the last reset. */
+bool door_endpoint_was_used(const struct region_process *region);
+/* Why an endpoint could not follow its Region's state; NULL: all have. */
+const char *door_endpoint_failure(const struct door *door);
+
+#endif

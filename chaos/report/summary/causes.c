@@ -1,0 +1,203 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Decides which causes a run needs, and finds those of wrong data. */
+
+#include "chaos/report/summary/causes.h"
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/checker/judge.h"
+#include "chaos/checker/measure/measure.h"
+#include "conflict/base/alloc.h"
+
+/* ---- Wrong data ---- */
+
+/* Counts the writes that the Region which came back has overwritten. */
+static uint64_t count_failback_overwrites(const struct summary *summary)
+{
+    return json_get_whole(note_find(summary->notes, NOTE_OVERWRITTEN_WHEN), "failback");
+}
+
+void causes_add_early_failback(struct summary *summary, struct operation failures)
+{
+    const struct outcome *outcome = summary->outcome;
+    note_add(summary, NOTE_CAUSE_EARLY_FAILBACK,
+             facts_region(outcome, summary_struck_region(outcome)), (uint32_t)failures.count,
+             note_duration(failures.end_ns - failures.start_ns),
+             operation_texts_get(&outcome->evidence->operations.errors, failures.error),
+             count_failback_overwrites(summary));
+}
+
+static uint64_t least_of(const struct summary *summary, enum scenario_metric metric)
+{
+    return (uint64_t)measure(summary->outcome, metric).least;
+}
+
+static void add_overwrites(struct summary *summary)
+{
+    const uint64_t of_failback = count_failback_overwrites(summary);
+    if (of_failback > 0)
+        causes_add_early_failback(summary, (struct operation){0});
+    note_add(summary, NOTE_CAUSE_OVERWRITES,
+             numbers_since(of_failback, least_of(summary, METRIC_LOST_UPDATES)));
+}
+
+static void add_lag(struct summary *summary, enum scenario_metric count, bool of_check)
+{
+    note_add(summary, NOTE_CAUSE_LAG, least_of(summary, count), of_check);
+}
+
+static void explain_threshold(struct summary *summary, enum scenario_metric metric)
+{
+    summary->about = scenario_metric_name(metric);
+    if (metric == METRIC_MISSING)
+        add_overwrites(summary);
+    if (metric == METRIC_MISSING || metric == METRIC_RPO_COUNT || metric == METRIC_RPO_TIME)
+        add_lag(summary, METRIC_RPO_COUNT, false);
+    else if (scenario_metric_is_stranded(metric))
+        add_lag(summary, METRIC_STRANDED_COUNT, false);
+    else if (metric == METRIC_AT_RISK_COUNT || metric == METRIC_AT_RISK_TIME)
+        add_lag(summary, METRIC_AT_RISK_COUNT, false);
+    else if (metric == METRIC_STRAYS)
+        note_add(summary, NOTE_CAUSE_STRAYS, least_of(summary, metric));
+    summary->about = NULL;
+}
+
+/* Names the likeliest harm. Only the check knows what it has found, and it may excuse losses. */
+static void explain_check(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct outcome_check *own = measure_check(outcome, CHECKER_USER);
+    if (own == NULL || own->verdict.kind != VERDICT_WRONG ||
+        outcome->affected.counts[HARM_DROPPED][false] > 0)
+        return;
+    summary->topic = "check";
+    const uint64_t repeated = least_of(summary, METRIC_REPEATED_WRITES);
+    uint64_t unacknowledged = outcome->accounting.all.counts[ACCOUNTING_NOT_ACKNOWLEDGED];
+    numbers_raise(&unacknowledged, repeated);
+    if (least_of(summary, METRIC_LOST_UPDATES) > 0)
+        add_overwrites(summary);
+    else if (note_add(summary, NOTE_CAUSE_UNACKNOWLEDGED, unacknowledged, repeated) == NULL)
+        add_lag(summary, METRIC_RPO_COUNT, true);
+}
+
+/* ---- A slow failover ---- */
+
+static bool times_failover(enum scenario_metric metric)
+{
+    return metric == METRIC_FAILOVER || metric == METRIC_USER_OUTAGE ||
+           metric == METRIC_ERROR_SPAN || metric == METRIC_TAKEOVER;
+}
+
+/* Lists the measurements of the failover that did not pass, and finds their tightest threshold. The
+ * list is empty if there is only a doubt, and the failover was not seen to be slow. */
+static json_t *list_failed_measurements(const struct outcome *outcome, uint64_t *ret_limit_ns)
+{
+    json_t *names = json_array();
+    bool failed = measure_find_unrecovered(outcome) != NULL;
+    *ret_limit_ns = UINT64_MAX;
+    if (failed)
+        json_array_append_new(names, json_string(scenario_metric_name(METRIC_FAILOVER)));
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        const struct outcome_expect *found = &outcome->expects[i];
+        const enum scenario_metric metric = found->expect->metric;
+        if (found->result == THRESHOLD_HOLDS ||
+            (!times_failover(metric) && metric != METRIC_FAILED_OVER))
+            continue;
+        json_array_append_new(names, json_string(scenario_metric_name(metric)));
+        failed |= metric == METRIC_FAILED_OVER ? outcome->worst_outage.conduct > FAILOVER_IDLE
+                                               : found->result == THRESHOLD_BROKEN;
+        if (metric != METRIC_FAILED_OVER && found->expect->comparison != SCENARIO_AT_LEAST)
+            numbers_lower(ret_limit_ns, (uint64_t)found->expect->limit);
+    }
+    if (!failed)
+        json_array_clear(names);
+    return names;
+}
+
+/* Whether the switch has sent a user to another Region during the outage. */
+static bool has_users_elsewhere(const struct causes *causes)
+{
+    return (operation_log_regions(evidence_requests(causes->outcome->evidence),
+                                  causes->outage.from_ns, causes->outage.to_ns) &
+            ~(UINT64_C(1) << causes->lost)) != 0;
+}
+
+/* A service's health checks read in all Regions, so only its writes show a failover of its own. */
+static void read_journal(struct causes *causes)
+{
+    const struct outcome *outcome = causes->outcome;
+    const struct evidence *evidence = outcome->evidence;
+    causes->went_elsewhere =
+        evidence->tally.mistakes + evidence->tally.unknown_regions.requests > 0;
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (op->invoke_ns < causes->outage.from_ns || op->invoke_ns >= causes->outage.to_ns)
+            continue;
+        bool elsewhere = op->region != causes->lost;
+        causes->felt |= !elsewhere && failover_counts(op) && !rto_was_available(op);
+        causes->went_elsewhere |= elsewhere;
+        causes->own_failover |= elsewhere && history_is_good(op) &&
+                                (!outcome_has_service(outcome) || failover_is_write(op));
+    }
+    causes->own_failover &= !has_users_elsewhere(causes);
+    for (uint32_t i = 0; i < evidence->calls_count; i++)
+        causes->own_failover |= evidence->calls[i].from == causes->lost &&
+                                evidence->calls[i].to != causes->lost &&
+                                evidence->calls[i].count > 0;
+}
+
+static void explain_failover(struct summary *summary, const struct evidence_fault *fault)
+{
+    const struct outcome *outcome = summary->outcome;
+    struct causes causes = {summary,
+                            outcome,
+                            {fault->from_ns, fault->to_ns},
+                            .lost = summary_struck_region(outcome),
+                            .felt = measure_stops_region(fault)};
+    json_t *about cleanup(json_decrefp) = list_failed_measurements(outcome, &causes.limit_ns);
+    const size_t first = json_array_size(summary->notes);
+    if (json_array_size(about) == 0 || fault->to_ns <= fault->from_ns)
+        return;
+    read_journal(&causes);
+    causes_read_routing(&causes);
+    causes_read_operations(&causes);
+    summary_throttling(summary, NOTE_CAUSE_THROTTLED, causes.outage);
+    causes.lacks_replica = causes_of_replicas(&causes);
+    bool of_some = causes_of_names(&causes);
+    if (outcome_has_service(outcome) && !(of_some && causes.own_failover))
+        causes_of_routing(&causes);
+    if (!causes_of_wait(&causes) && !outcome_has_service(outcome) && causes.felt &&
+        !causes.went_elsewhere && json_array_size(summary->notes) == first)
+        note_add(summary, NOTE_CAUSE_NO_FAILOVER, facts_region(outcome, causes.lost));
+    causes_of_failback(&causes);
+    for (size_t i = first; i < json_array_size(summary->notes); i++)
+        json_object_set_new(json_array_get(summary->notes, i), "about", json_copy(about));
+}
+
+/* Whether it is a drill's run, or a run of a drill's scenario, which has one outage. */
+static bool is_like_drill(const struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    uint32_t stops = 0;
+    for (uint32_t i = 0; i < evidence->fault_count; i++)
+        stops += measure_stops_region(&evidence->faults[i]);
+    return evidence_is_of_drill(evidence) ||
+           (!evidence->ongoing && outcome_has_threshold(outcome, METRIC_SURVIVED) && stops <= 1);
+}
+
+void summary_causes(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct evidence *evidence = outcome->evidence;
+    const struct evidence_fault *fault = summary_find_outage(outcome);
+    if (!is_like_drill(outcome) || fault == NULL || outcome->exit == OUTCOME_PASS ||
+        outcome->exit == OUTCOME_HARNESS || evidence->crashed_ns != 0 ||
+        measure_find_instance_crash(outcome) != NULL)
+        return;
+    summary->topic = "causes";
+    if (!evidence_missed_rate(evidence))
+        explain_failover(summary, fault);
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        if (outcome->expects[i].result == THRESHOLD_BROKEN)
+            explain_threshold(summary, outcome->expects[i].expect->metric);
+    explain_check(summary);
+}

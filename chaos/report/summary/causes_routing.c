@@ -1,0 +1,120 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Finds in the switch's log why a service's users stayed in the lost Region for too long. */
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/checker/measure/measure.h"
+#include "chaos/report/summary/causes.h"
+
+static void read_own_event(struct causes_routing *seen, const struct switch_event *event)
+{
+    seen->checks += event->kind == SWITCH_CHECK_PASSED || event->kind == SWITCH_CHECK_FAILED;
+    if (event->kind == SWITCH_CHECK_FAILED)
+        seen->failed_checks++;
+    else if (event->kind == SWITCH_CHECK_PASSED && seen->failed_checks == 0)
+        seen->passed_ns = event->at_ns;
+    else if (event->kind == SWITCH_CHECK_PASSED)
+        seen->passed_again |= seen->unhealthy_ns == 0;
+    else if (event->kind == SWITCH_UNHEALTHY && seen->unhealthy_ns == 0)
+        seen->unhealthy_ns = event->at_ns;
+    else if (event->kind == SWITCH_HEALTHY)
+        seen->returns += seen->unhealthy_ns != 0;
+    else if (event->kind == SWITCH_DRAINED && seen->drained_ns == 0)
+        seen->drained_ns = event->at_ns;
+}
+
+void causes_read_routing(struct causes *causes)
+{
+    const struct outcome *outcome = causes->outcome;
+    uint64_t failed[SCENARIO_REGIONS_MAX] = {0};
+    switch_log_each(event, &outcome->evidence->switch_log) {
+        if (event->at_ns <= causes->outage.from_ns || event->at_ns >= causes->outage.to_ns)
+            continue;
+        if (event->region == causes->lost)
+            read_own_event(&causes->routing, event);
+        else if (event->kind == SWITCH_CHECK_FAILED &&
+                 ++failed[event->region] >= outcome->scenario->service.threshold)
+            causes->routing.also_failing |= UINT64_C(1) << event->region;
+    }
+}
+
+/* Whether the Region's instance is known to have sent its calls to the lost Region. */
+static bool has_called_lost(const struct causes *causes, uint8_t region)
+{
+    const struct evidence *evidence = causes->outcome->evidence;
+    for (uint32_t i = 0; i < evidence->calls_count; i++)
+        if (evidence->calls[i].from == region && evidence->calls[i].to == causes->lost)
+            return true;
+    return causes->outcome->users.foreign_failures > 0;
+}
+
+void causes_add_failed_elsewhere(const struct causes *causes, uint8_t region, const char *error)
+{
+    const char *name = facts_region(causes->outcome, region);
+    if (json_has_text(note_find(causes->summary->notes, NOTE_CAUSE_THROTTLED), "region", name))
+        return;
+    note_add(causes->summary, NOTE_CAUSE_FAILED_ELSEWHERE, name,
+             facts_region(causes->outcome, causes->lost), error, has_called_lost(causes, region));
+}
+
+static void add_flapping(const struct causes *causes)
+{
+    const struct service_settings *service = &causes->outcome->scenario->service;
+    const struct causes_routing *seen = &causes->routing;
+    note_add(causes->summary, NOTE_CAUSE_HEALTH_FLAPS, seen->failed_checks, service->health,
+             facts_region(causes->outcome, causes->lost), seen->checks, seen->returns,
+             seen->unhealthy_ns == 0 ? service->threshold : 0,
+             service->checkers > 1 ? service->checkers : 0);
+}
+
+/* Returns the time between two events. If the second did not happen, the outage's end bounds it. */
+static json_t *time_between(const struct causes *causes, uint64_t from_ns, uint64_t to_ns)
+{
+    const double ns = (double)((to_ns != 0 ? to_ns : causes->outage.to_ns) - from_ns);
+    return note_figure(METRIC_FAILOVER,
+                       range_between(ns, to_ns != 0 ? ns : INFINITY, RANGE_PARTLY_MEASURED));
+}
+
+static void add_late_move(const struct causes *causes)
+{
+    const struct service_settings *service = &causes->outcome->scenario->service;
+    const struct causes_routing *seen = &causes->routing;
+    const uint64_t passing_ns = numbers_since(causes->outage.from_ns, seen->passed_ns);
+    note_add(
+        causes->summary, NOTE_CAUSE_MOVED_LATE, facts_region(causes->outcome, causes->lost),
+        note_duration(causes->limit_ns),
+        time_between(causes, causes->outage.from_ns, seen->unhealthy_ns),
+        seen->unhealthy_ns != 0 ? time_between(causes, seen->unhealthy_ns, seen->drained_ns) : NULL,
+        note_duration(passing_ns > USER_PATIENCE_NS ? passing_ns : 0),
+        note_duration(service->ttl_ns), note_duration(service->interval_ns), service->threshold);
+}
+
+void causes_of_routing(const struct causes *causes)
+{
+    const struct service_settings *service = &causes->outcome->scenario->service;
+    const struct causes_routing *seen = &causes->routing;
+    const uint64_t outage_ns = user_span_ns(causes->outage);
+    const uint64_t move_ns =
+        seen->drained_ns != 0 ? seen->drained_ns - causes->outage.from_ns : outage_ns;
+    json_t *never_healthy =
+        json_object_get(note_find(causes->summary->notes, NOTE_NEVER_HEALTHY), "regions");
+    /* A service that fails over by itself, if slowly, need not rely on the routing. */
+    bool stuck = causes->failed_long || (causes->waited_long && !causes->own_failover);
+    if (!stuck || !causes->felt || service->policy == SERVICE_MANUAL)
+        return;
+    if (never_healthy != NULL)
+        note_add(causes->summary, NOTE_CAUSE_NEVER_HEALTHY, json_copy(never_healthy));
+    else if (seen->also_failing != 0 && causes->lacks_replica)
+        return;
+    else if (seen->also_failing != 0)
+        causes_add_failed_elsewhere(causes, (uint8_t)__builtin_ctzll(seen->also_failing), NULL);
+    else if (seen->failed_checks == 0 && seen->checks >= service->threshold)
+        note_add(causes->summary, NOTE_CAUSE_HEALTH_GREEN, seen->checks, service->health,
+                 facts_region(causes->outcome, causes->lost), service->health == NULL);
+    else if (seen->returns > 0 || seen->passed_again)
+        add_flapping(causes);
+    else if (move_ns > causes->limit_ns)
+        add_late_move(causes);
+    else if (seen->drained_ns == 0 && outage_ns < service_move_ns(service))
+        note_add(causes->summary, NOTE_CAUSE_OUTAGE_SHORT, note_duration(service_move_ns(service)),
+                 note_duration(outage_ns));
+}

@@ -1,0 +1,116 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Adds the notes that change no figure, but say how much a failover time or a met threshold shows.
+ */
+
+#include "chaos/checker/judge.h"
+#include "chaos/checker/measure/measure.h"
+#include "chaos/checker/measure/untested.h"
+#include "chaos/history/items.h"
+#include "chaos/report/summary/summary.h"
+#include "conflict/base/array.h"
+
+static bool has_met_threshold(const struct outcome *outcome, enum scenario_metric metric)
+{
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        if (outcome->expects[i].expect->metric == metric &&
+            outcome->expects[i].result == THRESHOLD_HOLDS)
+            return true;
+    return false;
+}
+
+static bool lacks_replica(const struct evidence *evidence, const char *id, uint8_t region)
+{
+    for (uint32_t i = 0; i < evidence->table_count; i++)
+        if (strcmp(evidence->tables[i].id, id) == 0)
+            return evidence->tables[i].fate == EVIDENCE_TABLE_KEPT &&
+                   !(evidence->tables[i].regions >> region & 1);
+    return false;
+}
+
+/* Warns if writes during this stop went to a table that has no replica in the stopped Region. Skips
+ * a table that only other Regions wrote before the stop, because those writes did not move. */
+static void add_foreign_table(struct summary *summary, const struct evidence_fault *stop)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct versions *versions = outcome->versions;
+    const uint8_t lost = (uint8_t)__builtin_ctzll(stop->regions);
+    uint64_t *writers cleanup(array_free) = xcalloc(versions->name_count, sizeof(*writers));
+    bool *seen cleanup(array_free) = xcalloc(versions->table_count, sizeof(*seen));
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (!failover_is_write(op) || op->outcome != HISTORY_OK || op->key == HISTORY_KEY_NONE)
+            continue;
+        uint32_t table = versions->items[op->key].table;
+        if (op->invoke_ns < stop->from_ns)
+            writers[op->table] |= UINT64_C(1) << op->region;
+        if (op->invoke_ns < stop->from_ns || (stop->to_ns != 0 && op->invoke_ns > stop->to_ns) ||
+            op->region == lost || seen[table])
+            continue;
+        seen[table] = true;
+        if ((writers[op->table] == 0 || writers[op->table] >> lost & 1) &&
+            lacks_replica(outcome->evidence, versions->tables[table].id, lost)) {
+            note_add(summary, NOTE_FAILOVER_TO_NO_REPLICA, facts_region(outcome, lost),
+                     versions->names[op->table].text, facts_region(outcome, op->region));
+            return;
+        }
+    }
+}
+
+/* Warns of what a drill's own thresholds let pass. A program has no strays if it stops writing, or
+ * if the run ends within the settle time. */
+static void add_drill_warnings(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct scenario_texts excused = outcome->scenario->workload.no_failover;
+    if (!outcome_has_threshold(outcome, METRIC_FAILED_OVER))
+        return;
+    for (uint32_t i = 0; i < excused.count; i++)
+        note_add(summary, NOTE_NO_FAILOVER_UNUSED,
+                 measure_find_table(outcome, excused.at[i])->written ? NULL : excused.at[i]);
+    if (!has_met_threshold(outcome, METRIC_FAILED_OVER))
+        return;
+    for (uint32_t i = 0; i < outcome->evidence->fault_count && outcome->versions != NULL; i++) {
+        const struct evidence_fault *fault = &outcome->evidence->faults[i];
+        if (measure_stops_region(fault) && fault->regions != 0) {
+            add_foreign_table(summary, fault);
+            break;
+        }
+    }
+    if (!has_met_threshold(outcome, METRIC_STRAYS) || outcome_has_threshold(outcome, METRIC_ROUTED))
+        return;
+    const struct routing routing = routing_judge(outcome, NULL);
+    const struct routing_finding *found = &routing.first[ROUTING_RETURN_UNWRITTEN];
+    if (found->table == NULL && range_is_open(measure(outcome, METRIC_FAILBACK)))
+        found = &routing.first[ROUTING_RETURN_SETTLING];
+    if (found->table != NULL)
+        note_add(summary, NOTE_FAILBACK_UNSEEN, facts_region(outcome, found->home),
+                 found->table->name);
+}
+
+void summary_untested(struct summary *summary)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct user_hidden *hidden = &outcome->users.hidden;
+    bool outage_met = has_met_threshold(outcome, METRIC_USER_OUTAGE);
+    note_add(summary, NOTE_STOOD_STILL, note_duration(untested_stall_ns(outcome)));
+    add_drill_warnings(summary);
+    if ((outage_met || has_met_threshold(outcome, METRIC_USER_ERROR_RATE) ||
+         has_met_threshold(outcome, METRIC_FAILED_OPERATIONS)) &&
+        outcome->evidence->operations.source != OPERATIONS_OF_PROGRAM &&
+        outcome->affected.counts[HARM_DROPPED][false] == 0) /* that has proven it */
+        note_add(summary, NOTE_ERRORS_HIDDEN, hidden->count, facts_region(outcome, hidden->region));
+    if (!outcome_is_program(outcome) || outcome->evidence->fault_count == 0 ||
+        !(outage_met || has_met_threshold(outcome, METRIC_FAILOVER)))
+        return;
+    note_add(summary, NOTE_REGION_UNUSED,
+             facts_regions_json(outcome, untested_find_unused(outcome)));
+    if (outcome->evidence->operations.source == OPERATIONS_OF_PROGRAM)
+        return;
+    if (outcome->worst_outage.conduct == FAILOVER_PERHAPS_STAYED)
+        note_add(summary, NOTE_REFUSAL_UNTESTED,
+                 facts_region(outcome, outcome->worst_outage.region));
+    const struct evidence_fault *stop = untested_find_untried(outcome);
+    if (stop != NULL)
+        note_add(summary, NOTE_STOP_UNTRIED, scenario_verb_info(stop->verb)->name,
+                 facts_regions_json(outcome, stop->regions));
+}

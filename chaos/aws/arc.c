@@ -28,11 +28,11 @@ static const struct region_process *find_control(struct aws_call *call, const js
         return aws_refuse(call, NULL, "RoutingControlArn must be an ARN.");
     if (!aws_allow(call, action, arn))
         return NULL;
-    if (cluster->stacks == NULL)
+    if (cluster->instances == NULL)
         return aws_refuse(call, NULL, SERVICE_ABSENT);
     cluster_each(region, cluster)
         if (end != NULL && strcmp(end + strlen(CONTROL), region->name) == 0 &&
-            stacks_control_state(region) != NULL)
+            instances_control_state(region) != NULL)
             return region;
     return refuse_control(call, "ResourceNotFoundException", entry,
                           "There is no such routing control. In Tidemark its ARN ends in " CONTROL
@@ -43,7 +43,7 @@ static const struct region_process *find_control(struct aws_call *call, const js
 static json_t *describe(const struct region_process *region, json_t *more)
 {
     json_t *control = json_pack("{s:s, s:s}", "RoutingControlName", region->name,
-                                "RoutingControlState", stacks_control_state(region));
+                                "RoutingControlState", instances_control_state(region));
     json_object_update_new(control, more);
     return control;
 }
@@ -60,11 +60,11 @@ static json_t *list_controls(struct aws_call *call)
                                              "NextToken",       SERVICE_REGIONS_MAX, INT32_MAX};
     char *own cleanup(text_release) = text_new(PANEL, call->region->account.text);
     const char *panel = json_get_text_or(call->body, "ControlPanelArn", own);
-    if (call->region->cluster->stacks == NULL)
+    if (call->region->cluster->instances == NULL)
         return aws_refuse(call, NULL, SERVICE_ABSENT);
     json_t *all = json_array();
     cluster_each(region, call->region->cluster)
-        if (stacks_control_state(region) != NULL)
+        if (instances_control_state(region) != NULL)
             json_array_append_new(
                 all, describe(region, json_pack("{s:s++, s:s, s:s}", "RoutingControlArn", panel,
                                                 "/" CONTROL, region->name, "ControlPanelArn", panel,
@@ -88,7 +88,7 @@ static json_t *update(struct aws_call *call, const json_t *entries)
         return aws_refuse(call, NULL,
                           "There must be an entry, and only one state for each routing control.");
     bool unsafe = json_array_size(json_object_get(call->body, "SafetyRulesToOverride")) > 0;
-    if (stacks_set_controls(call->region->cluster->stacks, on, off, unsafe, NULL, &error))
+    if (instances_set_controls(call->region->cluster->instances, on, off, unsafe, NULL, &error))
         return json_object();
     return refuse_control(call, "ConflictException", json_array_get(entries, 0), buf_text(&error));
 }

@@ -47,8 +47,8 @@ void first_screen_print_json(const struct first_screen *screen)
     json_object_set_new(all, "pid", json_integer(getpid()));
     if (screen->log != NULL)
         json_object_set_new(all, "log", json_string(screen->log));
-    if (cluster->stacks != NULL)
-        json_object_set_new(all, "service_url", json_string(stacks_url(cluster->stacks)));
+    if (cluster->instances != NULL)
+        json_object_set_new(all, "service_url", json_string(instances_url(cluster->instances)));
     const struct network_entry *sandbox = sandbox_entry(cluster->sandbox);
     if (sandbox != NULL)
         json_object_set_new(
@@ -134,9 +134,9 @@ void first_screen_print(const struct first_screen *screen)
     }
     printf("  %-16s http://%s   a page for your browser, and the control API\n", "console",
            control);
-    if (cluster->stacks != NULL)
+    if (cluster->instances != NULL)
         printf("  %-16s %s   for the users of your service\n", "switch",
-               stacks_url(cluster->stacks));
+               instances_url(cluster->instances));
     json_t *dax cleanup(json_release) = dax_describe(cluster);
     json_each(each, dax)
         printf("  %-16s %s   the cluster %s in %s\n", "DAX", json_get_text(each, "url"),

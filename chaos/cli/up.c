@@ -164,7 +164,7 @@ static void announce(struct up *up)
     up->control->starting = up->cluster.before_ready = false;
     uv_timer_stop(&up->wait_timer);
     up->cluster.restarts.after_crash = up->config->restart_crashed;
-    if (up->config->sandbox && up->cluster.stacks == NULL && !up->options.json)
+    if (up->config->sandbox && up->cluster.instances == NULL && !up->options.json)
         fputs("tidemark: note: without --service, no program runs in the sandbox\n", stderr);
     if (up->options.json)
         first_screen_print_json(&screen);
@@ -179,7 +179,8 @@ static void announce(struct up *up)
 
 static void end_if_stopped(struct up *up)
 {
-    if (up->cluster.stopping && cluster_stopped(&up->cluster) && stacks_stopped(up->cluster.stacks))
+    if (up->cluster.stopping && cluster_stopped(&up->cluster) &&
+        instances_stopped(up->cluster.instances))
         loop_stop(&up->loop);
 }
 
@@ -191,7 +192,7 @@ static void stop(struct up *up)
     if (up->control != NULL)
         tables_api_stop(up->control);
     baseline_stop(&up->cluster);
-    stacks_stop(up->cluster.stacks);
+    instances_stop(up->cluster.instances);
     end_if_stopped(up);
 }
 
@@ -232,7 +233,7 @@ static void on_service_started(struct cluster_wait *wait, bool reached)
     if (up->cluster.stopping)
         return;
     if (!up->control->starting) {
-        baseline_finish(&up->cluster, reached ? NULL : stacks_failure(up->cluster.stacks));
+        baseline_finish(&up->cluster, reached ? NULL : instances_failure(up->cluster.instances));
         return;
     }
     if (reached)
@@ -245,8 +246,8 @@ static void on_service_started(struct cluster_wait *wait, bool reached)
 static void start_service(struct up *up)
 {
     up->service_wait.done = on_service_started;
-    stacks_start(up->cluster.stacks);
-    stacks_wait(up->cluster.stacks, &up->service_wait);
+    instances_start(up->cluster.instances);
+    instances_wait(up->cluster.instances, &up->service_wait);
 }
 
 static void on_service_changed(void *context, const char *line)
@@ -254,9 +255,10 @@ static void on_service_changed(void *context, const char *line)
     struct up *up = context;
     if (line != NULL)
         terminal_print_lines(bytes_text(line));
-    if (up->control->starting && !up->cluster.stopping && stacks_failure(up->cluster.stacks)) {
+    if (up->control->starting && !up->cluster.stopping &&
+        instances_failure(up->cluster.instances)) {
         terminal_keep_refusal(refusal_code(REFUSAL_SERVICE_FAILED).text,
-                              stacks_failure(up->cluster.stacks));
+                              instances_failure(up->cluster.instances));
         up->exit_code = EXIT_FAILED;
         stop_soon(up);
     }
@@ -374,7 +376,7 @@ static void on_reset_began(void *context)
 {
     struct up *up = context;
     recorder_close(steal(&up->recorder));
-    stacks_reset(up->cluster.stacks);
+    instances_reset(up->cluster.instances);
     diff_api_stop(up->control);
     tables_api_stop(up->control);
     door_suspend(up->door);
@@ -419,10 +421,10 @@ static bool open_service(struct up *up, struct buf *error)
     const struct exec_cluster programs = {door, control, .ca_file = up->cluster.tls.ca_file,
                                           .sandbox = sandbox_entry(up->cluster.sandbox),
                                           .tls = up->config->tls != NULL};
-    const struct stacks_config service = {
+    const struct instances_config service = {
         &up->cluster,       &programs, up->data,
         on_service_changed, up,        sandbox_instance_networks(up->cluster.sandbox)};
-    return stacks_open(&service, error) && sandbox_forward_switch(up->cluster.sandbox, error);
+    return instances_open(&service, error) && sandbox_forward_balancer(up->cluster.sandbox, error);
 }
 
 static bool start(struct up *up, struct buf *error)
@@ -472,7 +474,7 @@ static void serve(struct up *up, struct buf *error)
     if (!up->cluster.stopping || !cluster_stopped(&up->cluster))
         loop_run(&up->loop);
     load_free(up->load);
-    stacks_close(up->cluster.stacks);
+    instances_close(up->cluster.instances);
     if (up->explore != NULL)
         explore_api_close(up->explore);
     if (up->recorder != NULL)

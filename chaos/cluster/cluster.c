@@ -155,8 +155,8 @@ bool region_signal(struct region_process *region, int signal, struct buf *error)
     process_signal(region->process, signal);
     if (signal != SIGTERM && signal != SIGINT) /* these ask for an orderly end */
         drop_sent_bytes(region);
-    if (region->cluster->stacks != NULL)
-        region->cluster->update_stacks(region->cluster->stacks);
+    if (region->cluster->instances != NULL)
+        region->cluster->update_instances(region->cluster->instances);
     return true;
 }
 
@@ -441,8 +441,8 @@ void region_changed(struct region_process *region, enum region_state state, cons
     note_change(region, before, line);
     spare_follow_state(region);
     region_notify(region, NOTICE_STATE);
-    if (region->cluster->stacks != NULL)
-        region->cluster->update_stacks(region->cluster->stacks);
+    if (region->cluster->instances != NULL)
+        region->cluster->update_instances(region->cluster->instances);
     region_end_waits(region);
     region->cluster->changed(region->cluster->changed_context, region, line);
 }

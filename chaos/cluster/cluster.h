@@ -183,10 +183,10 @@ struct cluster {
     uint64_t survey_began_ns;
     const char *closed_by; /* the id of a fault that a new Region would get around; NULL: none */
     struct stale_window stale_window;
-    struct sandbox *sandbox; /* chaos/sandbox; may be NULL */
-    struct stacks *stacks;   /* chaos/service; NULL: the user has no service */
-    void (*update_stacks)(
-        struct stacks *stacks);       /* when a Region is killed, or changes its state */
+    struct sandbox *sandbox;     /* chaos/sandbox; may be NULL */
+    struct instances *instances; /* chaos/service; NULL: the user has no service */
+    void (*update_instances)(
+        struct instances *instances); /* when a Region is killed, or changes its state */
     struct aws_hooks *aws;            /* may be NULL */
     struct door_endpoints *endpoints; /* NULL: the front door is not open */
     void (*update_endpoint)(struct region_process *region, enum region_notice notice);

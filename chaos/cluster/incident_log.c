@@ -84,12 +84,12 @@ static const struct proxy *find_listener(const struct cluster *cluster, uint16_t
 /* Adds up the delays from this proxy to the cluster; 0 if it leads elsewhere. It compares only
  * ports, because the machine can have any name. */
 static double delay_to_cluster_ns(const struct cluster *cluster, const struct proxy *proxy,
-                                  uint16_t door_port, uint16_t switch_port)
+                                  uint16_t door_port, uint16_t balancer_port)
 {
     double ns = 0;
     for (uint32_t hops = 0; hops < CHAIN_MAX; hops++) {
         uint16_t port = proxy->upstream.port;
-        bool arrives = port == door_port || port == switch_port;
+        bool arrives = port == door_port || port == balancer_port;
         cluster_each(region, cluster)
             arrives |= port == region->address.port || port == region->endpoint.port;
         ns += delay_ns_of(proxy);
@@ -118,12 +118,12 @@ static void set_lasting(struct incidents *list, enum incident_kind kind, uint64_
                                               amount_ns});
 }
 
-void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port, uint16_t switch_port)
+void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port, uint16_t balancer_port)
 {
     double ns = 0;
     list_each_of(const struct proxy, proxy, &cluster->proxies.proxies)
         if (!proxy->is_link)
-            ns = fmax(ns, delay_to_cluster_ns(cluster, proxy, door_port, switch_port));
+            ns = fmax(ns, delay_to_cluster_ns(cluster, proxy, door_port, balancer_port));
     bool bounded = ns < (double)INT64_MAX;
     set_lasting(&cluster->incidents.list, INCIDENT_PROXY_FAULT, 0, !bounded, 0);
     set_lasting(&cluster->incidents.list, INCIDENT_PROXY_DELAY, 0, bounded && ns > 0,

@@ -20,7 +20,8 @@ void incident_log_poll(struct cluster *cluster);
 /* Notes a stall if the timer that has just fired was due over a second ago. */
 void incident_log_check_timer(struct cluster *cluster, uint64_t due_ns);
 /* Notes the state of the users' proxies that lead to a Region, or to one of these two ports. */
-void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port, uint16_t switch_port);
+void incident_log_check_proxies(struct cluster *cluster, uint16_t door_port,
+                                uint16_t balancer_port);
 /* Notes whether connecting to the Region's endpoint fails from now on. */
 void incident_log_set_unreachable(const struct region_process *region, bool unreachable);
 /* Polls, and adds the incidents from since_ns on to `to`. */

@@ -32,9 +32,9 @@ static json_t *describe(const struct control *control, const char *state)
     json_t *health = json_pack("{s:s, s:i, s:I, s:i, s:I}", "state", state, "pid", (int)self.pid,
                                "start_ticks", (json_int_t)self.start_ticks, "endpoint_port",
                                (int)control->door_port, "resets", (json_int_t)control->resets);
-    if (control->cluster->stacks != NULL)
+    if (control->cluster->instances != NULL)
         json_object_set_new(health, "service_url",
-                            json_string(stacks_url(control->cluster->stacks)));
+                            json_string(instances_url(control->cluster->instances)));
     life_api_add_full_disk(control, health);
     return cluster_tls_describe(&control->cluster->tls, health);
 }

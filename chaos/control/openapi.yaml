@@ -577,26 +577,26 @@ routes:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
       400: There is a body.
-      409: The Region has no copy of a service.
+      409: The Region has no instance of a service.
 
   POST /v1/regions/{region}/service-restart:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
       400: There is a body.
-      409: The Region has no copy of a service, or does not run.
+      409: The Region has no instance of a service, or does not run.
       500: The copy ended, or did not answer in time.
 
   POST /v1/regions/{region}/route-on:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
       400: There is a body.
-      409: The Region has no copy of a service.
+      409: The Region has no instance of a service.
 
   POST /v1/regions/{region}/route-off:
     answer: {$ref: "#/components/schemas/ServiceCopy"}
     errors:
       400: There is a body.
-      409: The Region has no copy of a service, or is the last that is on.
+      409: The Region has no instance of a service, or is the last that is on.
 
   POST /v1/regions/{region}/index-delay:
     body:
@@ -1788,7 +1788,7 @@ components:
           description: The user's service, if the cluster has one.
           required: [url, policy, regions]
           properties:
-            url: {type: string, description: "The switch, where users send their requests."}
+            url: {type: string, description: "The load balancer, where users send their requests."}
             policy: {type: string, enum: [failover, nearest, manual], description: How users are routed.}
             regions:
               type: array
@@ -1874,7 +1874,7 @@ components:
 
     ServiceCopy:
       type: object
-      description: One Region's copy of the user's service.
+      description: One Region's instance of the user's service.
       required: [name, state, health, route, users_percent, good, bad, address, log, failure]
       properties:
         name: {type: string, description: The Region.}
@@ -1885,7 +1885,7 @@ components:
             tells whether it lives.
         health: {type: string, enum: [healthy, unhealthy], description: By the health checks so far.}
         route: {type: string, enum: ["on", "off"], description: Its routing control.}
-        users_percent: {type: number, description: The share of new users that the switch sends here now.}
+        users_percent: {type: number, description: The share of new users that the load balancer sends here now.}
         good: {type: integer, description: "Requests of users with an answer below 500, since the last reset."}
         bad: {type: integer, description: "Their other requests, including all that they gave up."}
         address: {type: string, description: Where the copy listens.}
@@ -2020,7 +2020,7 @@ components:
             - `heal`: `POST /v1/heal` has ended all faults.
             - `note`: a note of a run.
             - `aws`: an AWS service around the tables has acted, such as an alarm that has changed its state.
-            - `service`: a copy of the user's service has changed its state or health, or gets or loses its users.
+            - `service`: an instance of the user's service has changed its state or health, or gets or loses its users.
             - `route`: a command or a call of ARC has set a routing control.
         region: {type: [string, "null"], description: "The Region that it is about, if it is about one."}
         text: {type: string, description: The event in words.}
@@ -3567,7 +3567,7 @@ components:
         start_ticks:
           type: integer
           description: When that process began, in the kernel's clock ticks. With `pid`, it identifies the process.
-        service_url: {type: string, description: "With `--service`, the URL of the switch."}
+        service_url: {type: string, description: "With `--service`, the URL of the load balancer."}
         endpoint_port: {type: integer, description: The front door's port.}
         resets: {type: integer, description: The number of resets so far.}
         tls: {$ref: "#/components/schemas/Tls"}
@@ -3701,7 +3701,7 @@ components:
           description: All Regions, witnesses included.
         tables: {type: array, items: {$ref: "#/components/schemas/LoadedTable"}, description: The tables of `--tables`.}
         pid: {type: integer, description: The id of the process of `tidemark up`.}
-        service_url: {type: string, description: "With `--service`, the URL of the switch."}
+        service_url: {type: string, description: "With `--service`, the URL of the load balancer."}
         dax: {type: array, items: {$ref: "#/components/schemas/DaxCluster"}, description: "The DAX clusters, if any."}
         sandbox:
           type: object

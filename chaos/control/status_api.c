@@ -190,7 +190,7 @@ static json_t *describe(const struct status_poll *poll, bool console)
     return json_pack("{s:o, s:o, s:o, s:o, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "regions",
                      regions, "links", links, "replication", replication, "groups", groups,
                      "absent_replicas", absent_replicas(cluster), "tables", tables, "faults",
-                     faults, "service", stacks_describe(cluster->stacks, poll->user_seconds),
+                     faults, "service", instances_describe(cluster->instances, poll->user_seconds),
                      "splits", describe_splits(poll), "aws", aws_status(control->cluster),
                      "waiting_replicas", describe_fill_waits(poll));
 }

@@ -41,7 +41,8 @@ static struct proxy_set *proxies_of(struct control_request *request)
 static void check_proxies(const struct control_request *request)
 {
     struct cluster *cluster = request->control->cluster;
-    incident_log_check_proxies(cluster, request->control->door_port, upstream_switch_port(cluster));
+    incident_log_check_proxies(cluster, request->control->door_port,
+                               upstream_balancer_port(cluster));
 }
 
 static void note_proxy(const struct control_request *request, const struct proxy *proxy,
@@ -176,11 +177,12 @@ static bool find_target(struct control_request *request, struct wanted *wanted)
     if (upstream_find_target(request->control, &wanted->upstream, &wanted->target))
         return true;
     address_print(&wanted->upstream, upstream);
-    return control_refuse(request, REFUSAL_UPSTREAM_NOT_ALLOWED,
-                          "upstream '%.64s': the control API listens beyond loopback, so a proxy "
-                          "may lead only to the front door, a Region, the switch, or a port of "
-                          "`tidemark up --allow-port [NAME:]PORT`",
-                          upstream);
+    return control_refuse(
+        request, REFUSAL_UPSTREAM_NOT_ALLOWED,
+        "upstream '%.64s': the control API listens beyond loopback, so a proxy "
+        "may lead only to the front door, a Region, the load balancer, or a port of "
+        "`tidemark up --allow-port [NAME:]PORT`",
+        upstream);
 }
 
 /* ---- Changing a proxy ---- */

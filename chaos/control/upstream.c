@@ -9,9 +9,9 @@
 #include "chaos/service/instances.h"
 #include "net/http.h"
 
-uint16_t upstream_switch_port(const struct cluster *cluster)
+uint16_t upstream_balancer_port(const struct cluster *cluster)
 {
-    const char *url = stacks_url(cluster->stacks);
+    const char *url = instances_url(cluster->instances);
     struct address users = {0};
     if (url != NULL)
         (void)address_parse(bytes_text(strrchr(url, ':')), &users);
@@ -33,7 +33,7 @@ static bool is_own_host(const struct config *config, const char *host)
  * port, whose routes under /tidemark/ would take the proxy's clients for local programs. */
 static uint16_t find_own_port(const struct control *control, uint16_t port)
 {
-    if (port == control->door_port || port == upstream_switch_port(control->cluster))
+    if (port == control->door_port || port == upstream_balancer_port(control->cluster))
         return port;
     cluster_each(region, control->cluster)
         if (port == region->address.port || port == region->endpoint.port)

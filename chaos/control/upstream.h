@@ -12,7 +12,7 @@
 bool upstream_find_target(const struct control *control, const struct address *upstream,
                           struct address *ret);
 
-/* Returns 0 if the cluster has no switch. */
-uint16_t upstream_switch_port(const struct cluster *cluster);
+/* Returns 0 if the cluster has no load balancer. */
+uint16_t upstream_balancer_port(const struct cluster *cluster);
 
 #endif

@@ -197,7 +197,7 @@ void fault_end_on_part(struct fault *fault, const struct command_fault *wanted)
     list_append(&fault->inject->faults.list, &part->active.link);
     fault->down &= fault->active.regions;
     fault->seen_down &= fault->active.regions;
-    fault->active.signs = UINT32_MAX; /* what a command has cut short need not show an effect */
+    fault->active.effects = UINT32_MAX; /* what a command has cut short need not show an effect */
     fault_leave_links(fault, part);
     evidence_fault_aim(fault->record, fault->arena, &fault->inject->faults, &fault->active);
     fault_log_update(fault);

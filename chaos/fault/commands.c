@@ -435,35 +435,35 @@ static void hear_process(struct inject *inject, const struct cluster_event *even
 
 static void revive_service(struct fault *fault)
 {
-    struct stack *stack = stacks_find(region_of(fault));
-    stack->killed = false;
-    stacks_update(stack->stacks);
+    struct instance *instance = instances_find(region_of(fault));
+    instance->killed = false;
+    instances_update(instance->instances);
 }
 
 static void switch_on(struct fault *fault)
 {
-    struct stack *stack = stacks_find(region_of(fault));
+    struct instance *instance = instances_find(region_of(fault));
     struct buf refusal cleanup(buf_deinit) = {0};
-    (void)stacks_set_controls(stack->stacks, (uint8_t)fault->active.regions, 0, true, NULL,
-                              &refusal);
-    stack->off = false; /* though a verb's fault may still hold it off */
+    (void)instances_set_controls(instance->instances, (uint8_t)fault->active.regions, 0, true, NULL,
+                                 &refusal);
+    instance->off = false; /* though a verb's fault may still hold it off */
 }
 
 /* A Region that begins off is a standby, and has no fault. */
 static void hear_service(struct inject *inject, const struct cluster_event *event)
 {
     static const struct verb undo_kill = {.end = revive_service}, undo_off = {.end = switch_on};
-    const struct stack *stack = stacks_find(event->region);
+    const struct instance *instance = instances_find(event->region);
     struct command_fault wanted =
         of_region(event->region, VERB_SERVICE_KILL, &undo_kill, event->command);
-    if (stack == NULL)
+    if (instance == NULL)
         return;
     wanted.text = event->text;
-    set(inject, &wanted, stack->killed);
+    set(inject, &wanted, instance->killed);
     wanted.verb = VERB_ROUTE_OFF;
     wanted.undo = &undo_off;
     set(inject, &wanted,
-        stack->off &&
+        instance->off &&
             !(event->region->cluster->config->service.settings.off >> event->region->index & 1));
 }
 

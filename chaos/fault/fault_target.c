@@ -212,7 +212,7 @@ static void take_clock(struct fault_target *target, const json_t *body)
             fault->clock_ms[1] = target->asked_offset_ms;
         }
         fault->asked &= (uint16_t)~bit;
-        active_fault_observe(&fault->active, SIGN_CONFIRMED, true);
+        active_fault_observe(&fault->active, EFFECT_CONFIRMED, true);
         fault->times++;
     }
     target->read_offset_ms = target->asked_offset_ms;
@@ -226,7 +226,7 @@ static void take_setting(struct fault_target *target, const json_t *body)
     if (!json_is_integer(ms) || (uint64_t)json_integer_value(ms) != target->asked_ms)
         return;
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);) {
-        active_fault_observe(&fault->active, SIGN_CONFIRMED, (fault->asked & bit) != 0);
+        active_fault_observe(&fault->active, EFFECT_CONFIRMED, (fault->asked & bit) != 0);
         fault->asked &= (uint16_t)~bit;
     }
     target->known[target->topic] = target->asked_version;
@@ -237,7 +237,7 @@ static void take_zones(struct fault_target *target, const json_t *body)
     uint64_t stopped = json_get_whole(body, "stopped");
     for (struct fault *fault = NULL; inject_next_fault(target->inject, &fault);)
         if (fault->verb == &verb_zones && fault->active.regions & bit_of(target))
-            active_fault_observe(&fault->active, SIGN_CONFIRMED,
+            active_fault_observe(&fault->active, EFFECT_CONFIRMED,
                                  stopped >> active_fault_part(&fault->active) & 1);
     region_keep_stop_effects(target->region, body, (uint8_t) ~(stopped ^ target->region->stopped));
     target->known[TOPIC_ZONES] = target->asked_version;
@@ -253,7 +253,7 @@ static void take_lag(struct fault_target *target, const json_t *body)
             continue;
         fault->answered |= fault->asked & bit;
         active_fault_observe(
-            &fault->active, SIGN_CONFIRMED,
+            &fault->active, EFFECT_CONFIRMED,
             (fault->answered & bit) != 0 &&
                 (table == NULL || json_get_flag(json_object_get(body, "tables"), table)));
     }

@@ -330,7 +330,7 @@ static void heal_step(struct inject *inject, uint64_t now_ns)
                                                 : region_state_name(target->region->state));
         fault_target_start(target);
     }
-    if (whole && stacks_are_starting(inject->config.cluster->stacks))
+    if (whole && instances_are_starting(inject->config.cluster->instances))
         whole = text_fail(&waits, "the service is still starting");
     if (whole || now_ns >= inject->heal_until_ns) {
         inject->healing = false;
@@ -393,7 +393,7 @@ void inject_heal(struct inject *inject, uint64_t timeout_ns,
         for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
             if (!fault->of_command && active_fault_heals_in(&fault->active, round))
                 fault_end(fault);
-    stacks_heal(inject->config.cluster->stacks);
+    instances_heal(inject->config.cluster->instances);
     inject->healing = true;
     inject->heal_until_ns = inject_now(inject) + timeout_ns;
     inject->healed = done;

@@ -91,7 +91,7 @@ struct verb {
     void (*step)(struct fault *fault, uint64_t now_ns);
     void (*end)(struct fault *fault);
     bool (*settled)(struct fault *fault);  /* may be NULL */
-    void (*evidence)(struct fault *fault); /* fills `note`, and observes the last signs */
+    void (*evidence)(struct fault *fault); /* fills `note`, and observes the last effects */
 };
 
 /* The subjects of requests to a Region. The first TOPIC_COUNT are state that a new process lacks,
@@ -292,7 +292,7 @@ void inject_arm_disks(struct inject *inject);
 
 /* verbs.c chooses among the verbs, which follow by file. */
 const struct verb *verb_of(const struct scenario_fault *spec);
-extern const struct verb verb_stack, verb_route_on;              /* verbs_service.c */
+extern const struct verb verb_service, verb_route_on;            /* verbs_service.c */
 extern const struct verb verb_key, verb_duplicate, verb_disable; /* verbs_aws.c */
 extern const struct verb verb_pause_table;                       /* verbs_pause.c */
 extern const struct verb verb_cut, verb_blackhole, verb_reset, verb_delay, verb_bandwidth,

@@ -50,7 +50,7 @@ static void key_evidence(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         struct aws_region *region = aws_region_of(target->region);
-        active_fault_observe(&fault->active, SIGN_CONFIRMED,
+        active_fault_observe(&fault->active, EFFECT_CONFIRMED,
                              region != NULL && view_saw_keyless(region, fault->active.spec->table));
     }
     fault_note(fault, "%s Region has said that the table lost its key",
@@ -74,7 +74,7 @@ static void duplicate_evidence(struct fault *fault)
         struct aws_region *region = aws_region_of(target->region);
         hits += region != NULL ? kinesis_take_repeats(region, fault->active.spec->table) : 0;
     }
-    active_fault_observe(&fault->active, SIGN_HIT, hits > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, hits > 0);
     if (!duplicate_settled(fault))
         fault_note(fault, "a batch is still unanswered");
     fault_note(fault, "%" PRIu64 " record%s repeated in batches that arrived whole", hits,
@@ -105,7 +105,7 @@ static void disable_evidence(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         struct aws_region *region = aws_region_of(target->region);
-        active_fault_observe(&fault->active, SIGN_CONFIRMED,
+        active_fault_observe(&fault->active, EFFECT_CONFIRMED,
                              region != NULL && view_saw_disabled(region));
     }
     fault_note(fault, "%s Region has said that it was disabled",

@@ -104,7 +104,7 @@ static void degrade_evidence(struct fault *fault)
     uint64_t hits = count_hits(fault);
     fault_note(fault, "%" PRIu64 " request%s %s%s", hits, plural(hits),
                spec->applied && !spec->alternate ? "carried out and " : "", words[effect_of(spec)]);
-    active_fault_observe(&fault->active, SIGN_HIT, hits > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, hits > 0);
 }
 
 const struct verb verb_degrade = {.apply = degrade_changed, .evidence = degrade_evidence};

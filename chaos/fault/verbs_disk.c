@@ -185,7 +185,7 @@ static void disk_fault_evidence(struct fault *fault)
                fault->active.spec->verb == VERB_DISK_SLOW         ? "slowed"
                : fault->active.spec->verb == VERB_DISK_TORN_WRITE ? "cut in half"
                                                                   : "failed");
-    active_fault_observe(&fault->active, SIGN_HIT, fault->times > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, fault->times > 0);
 }
 
 const struct verb verb_disk = {.begin = disk_fault_begin,
@@ -217,7 +217,7 @@ static bool damage_begin(struct fault *fault)
 static void flip_evidence(struct fault *fault)
 {
     fault_note(fault, "%" PRIu64 " bits flipped and read back", fault->times);
-    active_fault_observe(&fault->active, SIGN_HIT, true);
+    active_fault_observe(&fault->active, EFFECT_HIT, true);
 }
 
 const struct verb verb_bitflip = {.begin = damage_begin, .evidence = flip_evidence};
@@ -225,7 +225,7 @@ const struct verb verb_bitflip = {.begin = damage_begin, .evidence = flip_eviden
 static void truncate_evidence(struct fault *fault)
 {
     fault_note(fault, "%" PRIu64 " byte%s cut off", fault->times, plural(fault->times));
-    active_fault_observe(&fault->active, SIGN_HIT, true);
+    active_fault_observe(&fault->active, EFFECT_HIT, true);
 }
 
 const struct verb verb_truncate = {.begin = damage_begin, .evidence = truncate_evidence};

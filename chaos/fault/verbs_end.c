@@ -13,7 +13,7 @@ static bool end_others(struct fault *fault)
 static bool heal_begin(struct fault *fault)
 {
     fault_end_others(fault);
-    stacks_heal(fault->inject->config.cluster->stacks);
+    instances_heal(fault->inject->config.cluster->instances);
     for (uint8_t i = 0; i < fault->inject->target_count; i++) /* also what has died by itself */
         fault_target_start(fault_target(fault->inject, i));
     return true;
@@ -21,7 +21,7 @@ static bool heal_begin(struct fault *fault)
 
 static void ended_evidence(struct fault *fault)
 {
-    active_fault_observe(&fault->active, SIGN_ENDED, fault->times > 0);
+    active_fault_observe(&fault->active, EFFECT_ENDED, fault->times > 0);
     if (active_fault_had_effect(&fault->active))
         fault_note(fault, "%llu fault%s ended", (unsigned long long)fault->times,
                    plural(fault->times));

@@ -107,14 +107,14 @@ static void cut_evidence(struct fault *fault)
         fault_note(fault, "%" PRIu64 " time%s", fault->times, plural(fault->times));
     fault_note(fault, "%" PRIu64 " connection%s reset or refused, %" PRIu64 " byte%s not delivered",
                traffic.resets, plural(traffic.resets), traffic.blocked, plural(traffic.blocked));
-    active_fault_observe(&fault->active, SIGN_HIT, traffic.resets > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, traffic.resets > 0);
 }
 
 static void swallow_evidence(struct fault *fault)
 {
     struct traffic traffic = since(fault);
     fault_note(fault, "%" PRIu64 " byte%s swallowed", traffic.blocked, plural(traffic.blocked));
-    active_fault_observe(&fault->active, SIGN_HIT, traffic.blocked > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, traffic.blocked > 0);
 }
 
 static void slow_evidence(struct fault *fault)
@@ -122,7 +122,7 @@ static void slow_evidence(struct fault *fault)
     struct traffic traffic = since(fault);
     fault_note(fault, "%" PRIu64 " byte%s %s", traffic.passed, plural(traffic.passed),
                fault->active.spec->verb == VERB_STORE_SLOW ? "delayed" : "passed through it");
-    active_fault_observe(&fault->active, SIGN_HIT, traffic.passed > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, traffic.passed > 0);
 }
 
 /* ---- Cuts: link.cut, link.flap, partitions, link.reset and store.cut ---- */
@@ -194,7 +194,7 @@ static void store_cut_evidence(struct fault *fault)
 {
     uint64_t resets = since(fault).resets;
     fault_note(fault, "%" PRIu64 " connection%s reset or refused", resets, plural(resets));
-    active_fault_observe(&fault->active, SIGN_HIT, resets > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, resets > 0);
 }
 
 const struct verb verb_store_cut = {
@@ -321,7 +321,7 @@ static void hold_evidence(struct fault *fault)
 {
     struct traffic traffic = since(fault);
     fault_note(fault, "%" PRIu64 " byte%s held", fault->held_most, plural(fault->held_most));
-    active_fault_observe(&fault->active, SIGN_HIT, fault->held_most > 0 || traffic.blocked > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, fault->held_most > 0 || traffic.blocked > 0);
 }
 
 const struct verb verb_pause_replication = {.begin = hold_begin,

@@ -51,7 +51,7 @@ static void evidence(struct fault *fault)
 {
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         struct aws_region *region = aws_region_of(target->region);
-        active_fault_observe(&fault->active, SIGN_HIT,
+        active_fault_observe(&fault->active, EFFECT_HIT,
                              region != NULL && view_saw_paused(region, fault->active.spec->table));
     }
     fault_note(fault, "%s Region has said that it paused its replica",

@@ -84,7 +84,7 @@ static void wipe(struct fault *fault, struct fault_target *target)
         fault_note(fault, "%s could not be emptied: %s", target->directory, strerror(errno));
     else
         fault_note(fault, "%d files of %s removed", removed, target->region->name);
-    active_fault_observe(&fault->active, SIGN_HIT, removed > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, removed > 0);
     region_notify(target->region, NOTICE_WIPED);
     if (removed > 0)
         fault_target_note_loss(target, EVIDENCE_LOSS_WIPED, true);
@@ -98,7 +98,7 @@ static void meet_death(struct fault *fault, struct fault_target *target)
         !fault_target_dead(target))
         return;
     fault->seen_down |= bit_of(target);
-    active_fault_observe(&fault->active, SIGN_STOPPED, true);
+    active_fault_observe(&fault->active, EFFECT_STOPPED, true);
     if (fault->times == 0) /* of a loop, the first round is told */
         fault_note(fault, "the process of %s has ended", target->region->name);
     if (fault->active.spec->lose_unsynced && target->disk != NULL)
@@ -206,8 +206,8 @@ static void restart_evidence(struct fault *fault)
         all_back &= fault_target_running(target) || fault_target_held(target);
         fault_note_state(fault, target);
     }
-    active_fault_observe(&fault->active, SIGN_RESTARTED, fault->times > 0);
-    active_fault_observe(&fault->active, SIGN_RUNNING, all_back);
+    active_fault_observe(&fault->active, EFFECT_RESTARTED, fault->times > 0);
+    active_fault_observe(&fault->active, EFFECT_RUNNING, all_back);
 }
 
 const struct verb verb_restart = {.begin = kill_begin,
@@ -265,7 +265,7 @@ static void loop_end(struct fault *fault)
 static void loop_evidence(struct fault *fault)
 {
     kill_evidence(fault);
-    active_fault_observe(&fault->active, SIGN_RESTARTED, fault->times > 0);
+    active_fault_observe(&fault->active, EFFECT_RESTARTED, fault->times > 0);
     fault_note(fault, "started again %" PRIu64 " time%s", fault->times, plural(fault->times));
 }
 
@@ -298,7 +298,7 @@ static void start_evidence(struct fault *fault)
         all_run &= fault_target_running(target);
         fault_note_state(fault, target);
     }
-    active_fault_observe(&fault->active, SIGN_RUNNING, all_run);
+    active_fault_observe(&fault->active, EFFECT_RUNNING, all_run);
 }
 
 const struct verb verb_start = {
@@ -329,7 +329,7 @@ static bool pause_all(struct fault *fault)
             undo_add_process(fault->inject->undo, process_pid(target->region->process));
         active_faults_hold(&fault->inject->faults, &fault->active, target->index);
         if (target->region->state == REGION_PAUSED || region_pause(target->region, &error))
-            active_fault_observe(&fault->active, SIGN_STOPPED, is_stopped(target));
+            active_fault_observe(&fault->active, EFFECT_STOPPED, is_stopped(target));
         else
             active_fault_release(&fault->active, target->index);
     }
@@ -395,7 +395,7 @@ static void resume_evidence(struct fault *fault)
         all_run &= target->region->state != REGION_PAUSED;
         fault_note_state(fault, target);
     }
-    active_fault_observe(&fault->active, SIGN_RUNNING, all_run);
+    active_fault_observe(&fault->active, EFFECT_RUNNING, all_run);
 }
 
 const struct verb verb_resume = {.begin = resume_begin, .evidence = resume_evidence};

@@ -160,7 +160,7 @@ static void rule_evidence(struct fault *fault)
     }
     if (hits == 0 && has_closed_endpoint(fault)) {
         fault_note(fault, "an endpoint that was in use refused connections");
-        active_fault_observe(&fault->active, SIGN_HIT, true);
+        active_fault_observe(&fault->active, EFFECT_HIT, true);
         return;
     }
     bool of_api = verb == VERB_API_ERROR || verb == VERB_API_THROTTLE;
@@ -175,11 +175,11 @@ static void rule_evidence(struct fault *fault)
                : (fault->active.spec->given & THROTTLE_AIM) != 0 ? "throttled"
                : of_api                                          ? "answered with the error"
                                                                  : "kept back");
-    active_fault_observe(&fault->active, SIGN_HIT, hits > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, hits > 0);
     if (verb != VERB_LINK_CORRUPT)
         return;
     fault_note(fault, "%" PRIu64 " stream%s closed by it", closed, plural(closed));
-    active_fault_observe(&fault->active, SIGN_DETECTED, closed > 0);
+    active_fault_observe(&fault->active, EFFECT_DETECTED, closed > 0);
 }
 
 const struct verb verb_rule = {
@@ -259,8 +259,8 @@ static void transfer_evidence(struct fault *fault)
     fault_note(fault, "%" PRIu64 " group%s to be led by %s, %s", groups,
                groups == 1 ? " was" : "s were", inject_name(fault->inject, fault->active.heir),
                all ? "and none is led by whom it was any more" : "and some have stayed");
-    active_fault_observe(&fault->active, SIGN_HIT, groups > 0);
-    active_fault_observe(&fault->active, SIGN_CONFIRMED, all);
+    active_fault_observe(&fault->active, EFFECT_HIT, groups > 0);
+    active_fault_observe(&fault->active, EFFECT_CONFIRMED, all);
 }
 
 const struct verb verb_transfer = {.begin = transfer_begin,
@@ -400,7 +400,7 @@ static void split_evidence(struct fault *fault)
                    ranges ? "%" PRIu64 " range%s split"
                           : "%" PRIu64 " shard%s closed, each with a child",
                    count, plural(count));
-    active_fault_observe(&fault->active, SIGN_HIT, count > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, count > 0);
 }
 
 const struct verb verb_split = {
@@ -416,7 +416,7 @@ static bool wipe_begin(struct fault *fault)
 
 static void wipe_evidence(struct fault *fault)
 {
-    active_fault_observe(&fault->active, SIGN_CONFIRMED, hits_now(fault) > 0);
+    active_fault_observe(&fault->active, EFFECT_CONFIRMED, hits_now(fault) > 0);
     if (active_fault_had_effect(&fault->active))
         fault_note(fault, "the copy in zone %s was given up, to be erased and rebuilt",
                    zone_name((uint32_t)__builtin_ctz(fault->active.spec->zone)));

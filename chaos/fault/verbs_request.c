@@ -51,7 +51,7 @@ static void request_end(struct fault *fault)
 static void request_evidence(struct fault *fault)
 {
     const struct door_rule *rule = &fault->door_rule;
-    active_fault_observe(&fault->active, SIGN_HIT, rule->hits > 0);
+    active_fault_observe(&fault->active, EFFECT_HIT, rule->hits > 0);
     if (active_fault_had_effect(&fault->active))
         fault_note(fault, "%" PRIu64 " call%s struck", rule->hits, plural(rule->hits));
     else

@@ -47,7 +47,7 @@ static bool strike_settled(struct fault *fault)
 
 static void strike_evidence(struct fault *fault)
 {
-    active_fault_observe(&fault->active, SIGN_STOPPED, fault->seen_down == fault->active.regions);
+    active_fault_observe(&fault->active, EFFECT_STOPPED, fault->seen_down == fault->active.regions);
     if (fault->note.len == 0)
         fault_note(fault, "the servers' manager has not answered");
 }

@@ -214,12 +214,12 @@ static void fail_try(struct door_faults *faults, struct door_try *attempt)
 static void crash(struct door_call *call)
 {
     const struct door_run *run = &call->door->faults.run;
-    if (stacks_find(call->region) == NULL) {
+    if (instances_find(call->region) == NULL) {
         run->crash(run->context);
         return;
     }
     call->door->faults.trace.trace.service_crashed = true;
-    stack_restart(stacks_find(call->region));
+    instance_restart(instances_find(call->region));
     door_call_drop(call);
 }
 

@@ -2,14 +2,14 @@
 #ifndef HISTORY_BALANCER_LOG_H
 #define HISTORY_BALANCER_LOG_H
 
-/* The events of a service's switch: its health checks, and each change of a Region's health,
+/* The events of a service's load balancer: its health checks, and each change of a Region's health,
  * routing or instance. The users' requests are operations (chaos/history/operations/). */
 
 #include <stdbool.h>
 #include <stdint.h>
 
 /* From HEALTHY to DOWN, each state is followed by its opposite. */
-#define SWITCH_KINDS(X)                                                                            \
+#define BALANCER_KINDS(X)                                                                          \
     X(CHECK_PASSED, "check_passed")                                                                \
     X(CHECK_FAILED, "check_failed")                                                                \
     X(HEALTHY, "healthy")                                                                          \
@@ -18,35 +18,35 @@
     X(OFF, "off")                                                                                  \
     X(ROUTED, "routed")   /* some users are sent to the Region */                                  \
     X(DRAINED, "drained") /* none is any more, stragglers included */                              \
-    X(UP, "up")           /* the copy of the service */                                            \
+    X(UP, "up")           /* the instance of the service */                                        \
     X(DOWN, "down")                                                                                \
     X(CRASHED, "crashed") /* it ended by itself, or did not start */
 
-#define SWITCH_ENUMERATOR(name, text) SWITCH_##name,
-enum switch_kind { SWITCH_KINDS(SWITCH_ENUMERATOR) SWITCH_KIND_COUNT };
+#define BALANCER_ENUMERATOR(name, text) BALANCER_##name,
+enum balancer_kind { BALANCER_KINDS(BALANCER_ENUMERATOR) BALANCER_KIND_COUNT };
 
-enum { SWITCH_EVENTS_MAX = 1 << 20 };
+enum { BALANCER_EVENTS_MAX = 1 << 20 };
 
-struct switch_event {
+struct balancer_event {
     uint64_t at_ns;
     uint8_t region, kind;
 };
 
 /* Events are in the order of their times. All zero: empty. */
-struct switch_log {
-    struct switch_event *events;
+struct balancer_log {
+    struct balancer_event *events;
     uint32_t count, cap;
     uint64_t forgotten_ns; /* earlier events are missing; 0: none is */
     bool moving;           /* of a copy: not all users have arrived where they are to go */
 };
 
-#define switch_log_each(event, log)                                                                \
-    for (const struct switch_event *event = (log)->events;                                         \
+#define balancer_log_each(event, log)                                                              \
+    for (const struct balancer_event *event = (log)->events;                                       \
          event != NULL && event < (log)->events + (log)->count; event++)
 
-/* Keeps the set of Regions in a state: SWITCH_UNHEALTHY, _OFF, _DRAINED or _DOWN. */
-static inline void switch_event_track(const struct switch_event *event, enum switch_kind state,
-                                      unsigned *set)
+/* Keeps the set of Regions in a state: BALANCER_UNHEALTHY, _OFF, _DRAINED or _DOWN. */
+static inline void balancer_event_track(const struct balancer_event *event,
+                                        enum balancer_kind state, unsigned *set)
 {
     if (event->kind == state)
         *set |= 1u << event->region;
@@ -54,14 +54,15 @@ static inline void switch_event_track(const struct switch_event *event, enum swi
         *set &= ~(1u << event->region);
 }
 
-void switch_log_deinit(struct switch_log *log);
+void balancer_log_deinit(struct balancer_log *log);
 /* A full log forgets its older half. */
-void switch_log_add(struct switch_log *log, enum switch_kind kind, uint8_t region, uint64_t at_ns);
+void balancer_log_add(struct balancer_log *log, enum balancer_kind kind, uint8_t region,
+                      uint64_t at_ns);
 /* Fills an empty log with the events from since_ns on, and the changes that still held then. */
-void switch_log_copy(const struct switch_log *from, uint64_t since_ns, struct switch_log *to);
+void balancer_log_copy(const struct balancer_log *from, uint64_t since_ns, struct balancer_log *to);
 /* Returns the index of the first event from this time on, or the count. */
-uint32_t switch_log_find(const struct switch_log *log, uint64_t at_ns);
+uint32_t balancer_log_find(const struct balancer_log *log, uint64_t at_ns);
 /* Drops the events of a copy after this time. */
-void switch_log_cut(struct switch_log *log, uint64_t until_ns);
+void balancer_log_cut(struct balancer_log *log, uint64_t until_ns);
 
 #endif

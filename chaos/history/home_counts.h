@@ -44,7 +44,7 @@ struct routing_move {
     uint64_t version; /* as in takeover_tally.move */
     uint64_t at_ns;
     uint64_t serving; /* bits: the old homes that served at that time */
-    uint64_t late;    /* their writes that reached the new home after the switch */
+    uint64_t late;    /* their writes that reached the new home after the load balancer */
     uint8_t to;
     bool drained;  /* by Tidemark: it was no move with --now */
     bool delayed;  /* each link from a serving old home to the new one had a delay */

@@ -28,7 +28,7 @@ struct measures {
     uint32_t bin_count;
     struct measures_bin *bins[SCENARIO_REGIONS_MAX]; /* NULL: beyond the last Region */
     struct measures_bin
-        *user_bins[SCENARIO_REGIONS_MAX]; /* NULL: no copy of a service; info: no answer */
+        *user_bins[SCENARIO_REGIONS_MAX]; /* NULL: no instance of a service; info: no answer */
     struct measures_class class[SCENARIO_REGIONS_MAX][RTO_CLASS_COUNT];
     /* Of all requests, the last look included. */
     uint64_t count[SCENARIO_REGIONS_MAX][HISTORY_KIND_COUNT][HISTORY_OUTCOME_COUNT];

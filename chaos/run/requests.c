@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Connects the sender of `workload.requests` to the run's phases, its switch and its evidence. */
+/* Connects the sender of `workload.requests` to the run's phases, its load balancer and its
+ * evidence. */
 
 #include "chaos/base/text/text.h"
 #include "chaos/run/run_internal.h"
@@ -12,9 +13,9 @@ bool requests_load(struct run *run, struct buf *error)
            text_fail(error, "workload.requests: %s\n", buf_text(&reason));
 }
 
-static void on_turned_away(void *stacks, uint64_t user, struct bytes line)
+static void on_turned_away(void *instances, uint64_t user, struct bytes line)
 {
-    stacks_turn_away(stacks, user, line);
+    instances_turn_away(instances, user, line);
 }
 
 void requests_set_running(struct run *run, bool running)
@@ -24,10 +25,10 @@ void requests_set_running(struct run *run, bool running)
         if (run->requests.at[i].has_id)
             run_search_for_ids(run, 0);
     if (run->sender == NULL && running && run->requests.count > 0)
-        run->sender = sender_new(
-            &(struct sender_config){&run->loop, stacks_url(run->cluster.stacks) + strlen("http://"),
-                                    &run->requests, workload->rate, workload->timeout_ns,
-                                    run->options->seed, on_turned_away, run->cluster.stacks});
+        run->sender = sender_new(&(struct sender_config){
+            &run->loop, instances_url(run->cluster.instances) + strlen("http://"), &run->requests,
+            workload->rate, workload->timeout_ns, run->options->seed, on_turned_away,
+            run->cluster.instances});
     if (run->sender != NULL)
         sender_set_running(run->sender, running);
 }

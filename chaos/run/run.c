@@ -267,7 +267,7 @@ static void open_parts(struct run *run)
                                              .control = run->control_address,
                                              .endpoints = run->endpoints,
                                              .data = run->cluster.data,
-                                             .service = stacks_url(run->cluster.stacks),
+                                             .service = instances_url(run->cluster.instances),
                                              .sandbox = sandbox_entry(run->cluster.sandbox),
                                              .cluster_key = cluster_auth_key(&run->cluster.auth),
                                              .output = run->program_log,
@@ -345,7 +345,7 @@ static void close_all(struct run *run)
     watch_free(run->watch);
     run_end_faults(run);
     load_free(run->table_load);
-    stacks_close(run->cluster.stacks);
+    instances_close(run->cluster.instances);
     aws_close(&run->cluster);
     if (run->door != NULL && door_handshake_failure(run->door) != NULL)
         evidence_event(&run->evidence, run->ticked_ns, SCENARIO_REGION_NONE,

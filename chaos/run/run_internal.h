@@ -302,7 +302,7 @@ void run_search_for_ids(struct run *run, uint64_t slack_ns);
 /* Calls that once the file's last lines have an id, so that other runs do not pay for the search.
  */
 void operations_file_look_for_ids(struct run *run);
-/* Reads the whole file into the evidence. Its operations replace those of the switch. */
+/* Reads the whole file into the evidence. Its operations replace those of the load balancer. */
 void operations_file_conclude(struct run *run);
 void operations_file_deinit(struct operations_file *file);
 

@@ -145,10 +145,10 @@ bool service_open(struct run *run, struct buf *error)
                                           .control = run->control_address,
                                           .sandbox = sandbox_entry(run->cluster.sandbox),
                                           .endpoint = run->scenario->workload.endpoint};
-    const struct stacks_config service = {
+    const struct instances_config service = {
         &run->cluster, &programs, run->output.directory,
         on_changed,    run,       sandbox_instance_networks(run->cluster.sandbox)};
-    return stacks_open(&service, error) && sandbox_forward_switch(run->cluster.sandbox, error);
+    return instances_open(&service, error) && sandbox_forward_balancer(run->cluster.sandbox, error);
 }
 
 static void on_started(struct cluster_wait *wait, bool reached)
@@ -157,16 +157,16 @@ static void on_started(struct cluster_wait *wait, bool reached)
     if (run->stage == STAGE_PREPARE && reached)
         stage_enter(run, STAGE_READY);
     else if (run->stage == STAGE_PREPARE)
-        run_fail(run, "%s", stacks_failure(run->cluster.stacks));
+        run_fail(run, "%s", instances_failure(run->cluster.instances));
 }
 
 void service_start(struct run *run)
 {
-    if (run->cluster.stacks != NULL)
+    if (run->cluster.instances != NULL)
         progress_stage(run, "starting the service");
     run->service_wait.done = on_started;
-    stacks_start(run->cluster.stacks);
-    stacks_wait(run->cluster.stacks, &run->service_wait);
+    instances_start(run->cluster.instances);
+    instances_wait(run->cluster.instances, &run->service_wait);
 }
 
 static void on_loaded(void *context, const char *error)

@@ -26,13 +26,13 @@ static void stop(struct run *run, const char *kind, const char *reason)
 
 /* ---- Whether anything works ---- */
 
-/* The program's own lines replace the switch's operations, as they do for the judge. */
+/* The program's own lines replace the load balancer's operations, as they do for the judge. */
 static struct attempts operations_of(const struct run *run)
 {
     const struct attempts *own = &run->operations.reader.attempts;
     return own->worked || own->first_failure_ns != 0
                ? *own
-               : stacks_attempts(run->cluster.stacks).of_users;
+               : instances_attempts(run->cluster.instances).of_users;
 }
 
 static bool has_lasted(const struct run *run, const struct attempts *attempts)
@@ -44,7 +44,7 @@ static bool has_lasted(const struct run *run, const struct attempts *attempts)
 /* With a 503 a service says that it is not ready yet, unless another cause has been seen. */
 static bool is_starting(const struct run *run)
 {
-    const struct stacks_attempts seen = stacks_attempts(run->cluster.stacks);
+    const struct instances_attempts seen = instances_attempts(run->cluster.instances);
     return attempts_all_failed(&seen.of_users) && !seen.beyond_503 &&
            !has_lasted(run, door_attempts(run->door)) &&
            !sandbox_has_blocked(run->cluster.sandbox) && door_handshake_failure(run->door) == NULL;
@@ -87,9 +87,9 @@ void setup_check_tick(struct run *run)
     if (!run->operations.reader.attempts.worked)
         operations_file_follow(run);
     cluster_each(region, &run->cluster) {
-        const struct stack *stack = stacks_find(region);
-        if (stack != NULL && stack->failure != NULL) {
-            run_abort(run, evidence_text(&run->evidence, "%s", stack->failure));
+        const struct instance *instance = instances_find(region);
+        if (instance != NULL && instance->failure != NULL) {
+            run_abort(run, evidence_text(&run->evidence, "%s", instance->failure));
             return;
         }
     }

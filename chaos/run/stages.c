@@ -47,8 +47,8 @@ static void on_prepared(void *context, bool good, const char *error)
 static void on_drained(void *context, bool good, const char *error)
 {
     struct run *run = context;
-    (void)good, (void)error;          /* what was not answered is recorded so */
-    stacks_stop(run->cluster.stacks); /* it must not write while the Regions are compared */
+    (void)good, (void)error;                /* what was not answered is recorded so */
+    instances_stop(run->cluster.instances); /* it must not write while the Regions are compared */
     if (run->stage == STAGE_DRAIN)
         stage_enter(run, STAGE_HEAL);
 }
@@ -185,7 +185,7 @@ static void end(struct run *run)
     listing_end(run);
     recount_stop(run->recount);
     load_cancel(run->table_load);
-    stacks_stop(run->cluster.stacks);
+    instances_stop(run->cluster.instances);
     cluster_stop(&run->cluster);
     run_end_loop(run);
 }
@@ -261,8 +261,8 @@ void stage_enter(struct run *run, enum run_stage stage)
         program_tick(run);
         step_stop(run);
         /* End the users' history before their load, because the stop is no error. */
-        stacks_copy_logs(run->cluster.stacks, 0, &run->evidence.switch_log,
-                         &run->evidence.operations);
+        instances_copy_logs(run->cluster.instances, 0, &run->evidence.balancer_log,
+                            &run->evidence.operations);
         run->operations.stopped_ns = run->loop.mono_ns;
         requests_end(run);
         workload_stop(run->workload, on_drained, run);

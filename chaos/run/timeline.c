@@ -37,7 +37,7 @@ static void observe_load(struct run *run, struct engine_load *ret)
     for (uint32_t i = 0; traffic != NULL && i < run->cluster.region_count; i++)
         ret->writes_in[i] = traffic_acknowledged_in(traffic, i);
     ret->served = run->stage == STAGE_PHASES && engine_phase(engine)->until.served &&
-                  (stacks_have_served(run->cluster.stacks, engine->phase_ns) ||
+                  (instances_have_served(run->cluster.instances, engine->phase_ns) ||
                    operations_file_has_success(run, engine->phase_ns)) &&
                   !setup_check_awaits_success(run);
     if (engine_awaits_homes(engine, run->loop.mono_ns))
@@ -46,7 +46,7 @@ static void observe_load(struct run *run, struct engine_load *ret)
     ret->program_ended = run->program_told;
     ret->step_done = run->step.state == STEP_DONE;
     ret->drained =
-        run->stage == STAGE_HEAL && !run->step.alive && stacks_stopped(run->cluster.stacks);
+        run->stage == STAGE_HEAL && !run->step.alive && instances_stopped(run->cluster.instances);
     stop_if_measure(&run->evidence, traffic, run->loop.mono_ns, ret);
 }
 

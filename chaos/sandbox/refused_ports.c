@@ -28,10 +28,10 @@ struct reset_watch {
 static bool is_ours(const struct sandbox *sandbox, uint16_t port)
 {
     cluster_each(region, sandbox->cluster) {
-        const struct stack *stack = stacks_find(region);
-        struct address instance;
+        const struct instance *instance = instances_find(region);
+        struct address own;
         if (region->endpoint.port == port ||
-            (stack != NULL && address_parse(bytes_text(stack->address), &instance) &&
+            (instance != NULL && address_parse(bytes_text(instance->address), &own) &&
              instance.port == port))
             return true;
     }

@@ -157,12 +157,12 @@ static bool forward_allowed(struct sandbox *sandbox, const struct sandbox_port *
     return true;
 }
 
-bool sandbox_forward_switch(struct sandbox *sandbox, struct buf *error)
+bool sandbox_forward_balancer(struct sandbox *sandbox, struct buf *error)
 {
     struct address address;
-    if (sandbox == NULL || sandbox->cluster->stacks == NULL)
+    if (sandbox == NULL || sandbox->cluster->instances == NULL)
         return true;
-    const char *url = stacks_url(sandbox->cluster->stacks);
+    const char *url = instances_url(sandbox->cluster->instances);
     check(address_parse(bytes_text(url + strlen("http://")), &address));
     return forward(sandbox, &address, error);
 }

@@ -31,8 +31,8 @@ struct socket_source *sandbox_sockets(struct sandbox *sandbox);
 /* Lets all networks reach a server outside, at the same address. Returns 0 or a negative errno. */
 int sandbox_forward(struct sandbox *sandbox, const struct address *address);
 void sandbox_end_forward(struct sandbox *sandbox, const struct address *address);
-/* Forwards the switch, if the cluster has a service. */
-bool sandbox_forward_switch(struct sandbox *sandbox, struct buf *error);
+/* Forwards the load balancer, if the cluster has a service. */
+bool sandbox_forward_balancer(struct sandbox *sandbox, struct buf *error);
 
 /* Whether a program has looked up a name that the sandbox lacks, or called a server outside. */
 bool sandbox_has_blocked(const struct sandbox *sandbox);

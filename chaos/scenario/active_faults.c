@@ -150,7 +150,7 @@ bool active_faults_aim_transfer(const struct active_faults *faults, struct activ
     uint8_t count = cluster->region_count, leader = (uint8_t)__builtin_ctz(fault->regions);
     fault->heir = fault->spec->to;
     /* Let a scenario choose its first leader, even if that Region happens to lead already. */
-    active_fault_observe(fault, SIGN_HIT, fault->spec->at_start && fault->heir < count);
+    active_fault_observe(fault, EFFECT_HIT, fault->spec->at_start && fault->heir < count);
     if (fault->heir < count)
         fault->regions = (uint8_t)(scenario_data_index_set(cluster) & ~(1u << fault->heir));
     for (uint8_t i = 1; i < count && fault->heir == SCENARIO_REGION_NONE; i++) {

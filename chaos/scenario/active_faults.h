@@ -4,7 +4,7 @@
 
 /* Works out the state that overlapping faults ask of each Region and link. The two back ends,
  * chaos/fault and chaos/sim/scenario, make their cluster match that state. This module is pure:
- * a back end owns the faults and the timers, says which processes run, and reports the signs of
+ * a back end owns the faults and the timers, says which processes run, and reports the effects of
  * each fault's effect.
  *
  *     aim -> begin -> step, step, ... -> end -> remove
@@ -30,8 +30,8 @@ struct active_fault {
     bool lasts;                         /* it has begun and not ended */
     bool precedes_heal;                 /* it began before the latest heal */
     uint32_t steps;                     /* its beginning is the first */
-    uint32_t signs;                     /* enum fault_sign: those that the back end has observed */
-    uint8_t heir;                       /* leader.transfer: the Region that is to lead */
+    uint32_t effects; /* enum fault_effect: those that the back end has observed */
+    uint8_t heir;     /* leader.transfer: the Region that is to lead */
     uint64_t began_ns;
     uint64_t luck; /* of a swizzle; the back end draws it */
 };
@@ -84,13 +84,13 @@ bool active_fault_release(struct active_fault *fault, uint32_t index);
 /* Whether `ender`, which is beginning, ends `other`. */
 bool active_fault_ends(const struct active_fault *ender, const struct active_fault *other);
 
-static inline void active_fault_observe(struct active_fault *fault, uint32_t signs, bool seen)
+static inline void active_fault_observe(struct active_fault *fault, uint32_t effects, bool seen)
 {
-    fault->signs |= seen ? signs : 0;
+    fault->effects |= seen ? effects : 0;
 }
 static inline bool active_fault_had_effect(const struct active_fault *fault)
 {
-    return (scenario_verb_info(fault->spec->verb)->signs & ~fault->signs) == 0;
+    return (scenario_verb_info(fault->spec->verb)->effects & ~fault->effects) == 0;
 }
 
 /* Marks the faults that have begun so far. A heal ends these, and is over once they are undone and

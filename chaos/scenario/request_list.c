@@ -125,7 +125,7 @@ const char *request_find_body(const char *text)
     return next_word(next_word(text + strspn(text, SPACES)));
 }
 
-/* The switch would take CONNECT for a tunnel, and PRI for HTTP/2. */
+/* The load balancer would take CONNECT for a tunnel, and PRI for HTTP/2. */
 static bool check_method(struct bytes method, struct buf *error)
 {
     if (method.len == 0 || method.len > METHOD_BYTES_MAX ||

@@ -9,9 +9,9 @@
 #include "chaos/scenario/scenario.h"
 
 #define REQUEST_ID_MARK "{id}"
-/* Names the user of each of these requests to the switch, by a number. */
+/* Names the user of each of these requests to the load balancer, by a number. */
 #define REQUEST_USER_HEADER "x-tidemark-user"
-/* Tells the switch the id of each request that has an {id}. */
+/* Tells the load balancer the id of each request that has an {id}. */
 #define REQUEST_OPERATION_HEADER "x-tidemark-operation"
 
 enum {

@@ -22,7 +22,7 @@ static const struct service_settings route53 = {.interval_ns = 30 * SECOND_NS,
                                                 .checkers = 15,
                                                 .ttl_ns = 60 * SECOND_NS};
 
-/* ---- Copies that the user runs ---- */
+/* ---- Instances that the user runs ---- */
 
 /* http://HOST[:PORT][/] as HOST:PORT. NULL: it is anything else. */
 static const char *read_url(struct arena *arena, const char *url)

@@ -2,8 +2,9 @@
 #ifndef SCENARIO_SERVICE_H
 #define SCENARIO_SERVICE_H
 
-/* The key `service` of a scenario or of a cluster's file: the user's service, and how the switch
- * routes users to its copies. Options are put into the same mapping, so one table reads them all.
+/* The key `service` of a scenario or of a cluster's file: the user's service, and how the load
+ * balancer routes users to its instances. Options are put into the same mapping, so one table reads
+ * them all.
  */
 
 #include <stdbool.h>
@@ -27,9 +28,9 @@ enum service_preset { SERVICE_QUICK, SERVICE_ROUTE53, SERVICE_TEMPLATE };
 
 /* A Region is its index in the cluster, and a set of Regions has a bit for each index. */
 struct service_settings {
-    const char *const *exec;                    /* NULL: only `addresses` have a copy */
-    const char *addresses[SERVICE_REGIONS_MAX]; /* HOST:PORT of a copy that the user runs */
-    uint8_t regions;                            /* that have a copy; 0: there is no service */
+    const char *const *exec;                    /* NULL: only `addresses` have an instance */
+    const char *addresses[SERVICE_REGIONS_MAX]; /* HOST:PORT of an instance that the user runs */
+    uint8_t regions;                            /* that have an instance; 0: there is no service */
     uint8_t off;                                /* whose routing control begins off */
     uint8_t policy;                             /* enum service_policy */
     uint8_t preset;                             /* enum service_preset */
@@ -39,7 +40,7 @@ struct service_settings {
     uint64_t ttl_ns, straggle_ns;
     double stragglers;
     uint64_t start_ns;
-    uint64_t port;   /* on which each copy listens in its own network; 0: each gets a free one */
+    uint64_t port; /* on which each instance listens in its own network; 0: each gets a free one */
     bool has_sender; /* the workload has requests, so Tidemark plays users itself */
 };
 

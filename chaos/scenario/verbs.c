@@ -15,7 +15,7 @@ static const struct scenario_verb_info verbs[] = {
      .required = must,                                                                             \
      .optional = may,                                                                              \
      .undo = VERB_##undone_by,                                                                     \
-     .signs = proof,                                                                               \
+     .effects = proof,                                                                             \
      .help = __VA_ARGS__},
     SCENARIO_VERB_MAP(VERB)
 #undef VERB

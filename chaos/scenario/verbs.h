@@ -141,15 +141,15 @@ enum scenario_verb_flag {
     VERB_OF_API = 1 << 8           /* it may hit only some operations, and `api heal` ends it */
 };
 
-/* What a back end can observe of a fault. It had an effect if all signs of its verb were seen. */
-enum fault_sign {
-    SIGN_HIT = 1 << 0,      /* it met a connection, message, request, disk call, file or the like */
-    SIGN_DETECTED = 1 << 1, /* a receiver noticed the damage, and closed its stream */
-    SIGN_CONFIRMED = 1 << 2, /* a running Region has taken the setting or carried out the order */
-    SIGN_STOPPED = 1 << 3,   /* a process was dead or frozen */
-    SIGN_RESTARTED = 1 << 4, /* its processes were dead for a whole `down` */
-    SIGN_RUNNING = 1 << 5,   /* its processes run again */
-    SIGN_ENDED = 1 << 6      /* it ended another fault */
+/* What a back end can observe of a fault. It has worked if all effects of its verb were seen. */
+enum fault_effect {
+    EFFECT_HIT = 1 << 0, /* it met a connection, message, request, disk call, file or the like */
+    EFFECT_DETECTED = 1 << 1,  /* a receiver noticed the damage, and closed its stream */
+    EFFECT_CONFIRMED = 1 << 2, /* a running Region has taken the setting or carried out the order */
+    EFFECT_STOPPED = 1 << 3,   /* a process was dead or frozen */
+    EFFECT_RESTARTED = 1 << 4, /* its processes were dead for a whole `down` */
+    EFFECT_RUNNING = 1 << 5,   /* its processes run again */
+    EFFECT_ENDED = 1 << 6      /* it ended another fault */
 };
 
 /* Of many faults, the summary of a run names the gravest. */
@@ -167,230 +167,231 @@ struct scenario_phrase {
     enum scenario_severity severity;
 };
 
-/* VERB(enumerator, name, lasting, target, required parameters, optional ones, undo, signs, help,
+/* VERB(enumerator, name, lasting, target, required parameters, optional ones, undo, effects, help,
  * and by name any further members of struct scenario_verb_info)
  * undo: the verb that ends it, for a scenario that wants to choose the moment; HEAL_ALL when only
  * `for`, `undo` and heal-all do. Seeds depend on the order of the rows: add a new one before UNDO.
  */
 #define SCENARIO_VERB_MAP(VERB)                                                                    \
-    VERB(LINK_CUT, "link.cut", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL, SIGN_HIT,  \
-         "Resets the link's connections and refuses new ones",                                     \
+    VERB(LINK_CUT, "link.cut", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL,            \
+         EFFECT_HIT, "Resets the link's connections and refuses new ones",                         \
          .phrase = {"link ", " was cut", SEVERITY_CUT_OFF})                                        \
     VERB(LINK_BLACKHOLE, "link.blackhole", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION),          \
-         HEAL_ALL, SIGN_HIT, "Accepts connections and delivers nothing",                           \
+         HEAL_ALL, EFFECT_HIT, "Accepts connections and delivers nothing",                         \
          .phrase = {"link ", " went silent", SEVERITY_CUT_OFF})                                    \
     VERB(LINK_RESET, "link.reset", REPEATS, LINKS, LINK_ENDS,                                      \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD), HEAL_ALL, SIGN_HIT,                             \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD), HEAL_ALL, EFFECT_HIT,                           \
          "Resets the link's connections; new ones are let in")                                     \
     VERB(LINK_DELAY, "link.delay", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(DELAY),                     \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, SIGN_HIT,   \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, EFFECT_HIT, \
          "Adds to the link's delay", .phrase = {"link ", " was delayed", SEVERITY_OTHER})          \
     VERB(LINK_JITTER, "link.jitter", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(JITTER),                  \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, SIGN_HIT,                       \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, EFFECT_HIT,                     \
          "Makes the delay uneven")                                                                 \
     VERB(LINK_BANDWIDTH, "link.bandwidth", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(RATE),              \
-         PARAM_BIT(DIRECTION), HEAL_ALL, SIGN_HIT, "Limits the link's bytes a second")             \
+         PARAM_BIT(DIRECTION), HEAL_ALL, EFFECT_HIT, "Limits the link's bytes a second")           \
     VERB(LINK_FLAP, "link.flap", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERIOD),                      \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(DOWN), HEAL_ALL, SIGN_HIT,                               \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_HIT,                             \
          "Cuts the link for `down` at the start of each period")                                   \
     VERB(LINK_LOSS, "link.loss", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),                     \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, SIGN_HIT, "Drops messages",      \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_HIT, "Drops messages",    \
          .phrase = {"link ", " began to drop messages", SEVERITY_OTHER})                           \
     VERB(LINK_DUPLICATE, "link.duplicate", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),           \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, SIGN_HIT,                        \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_HIT,                      \
          "Delivers messages twice")                                                                \
     VERB(LINK_CORRUPT, "link.corrupt", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),               \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, SIGN_DETECTED,                   \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_DETECTED,                 \
          "Flips one bit of a message; the receiver must detect it and close the stream")           \
     VERB(LINK_REORDER, "link.reorder", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),               \
-         PARAM_BIT(DIRECTION) | PARAM_BIT(DELAY) | PARAM_BIT(CORRELATION), HEAL_ALL, SIGN_HIT,     \
+         PARAM_BIT(DIRECTION) | PARAM_BIT(DELAY) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_HIT,   \
          "Holds messages back for `delay`, so that later ones overtake them",                      \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(PARTITION, "partition", HOLDS, PARTITION, PARAM_BIT(SHAPE),                               \
-         PARAM_BIT(REGION) | PARAM_BIT(HOW), HEAL_ALL, SIGN_HIT,                                   \
+         PARAM_BIT(REGION) | PARAM_BIT(HOW), HEAL_ALL, EFFECT_HIT,                                 \
          "Cuts several links at once, in the given shape",                                         \
          .phrase = {"the network of ", " was split", SEVERITY_CUT_OFF})                            \
     VERB(REPLICATION_PAUSE, "replication.pause", HOLDS, REPLICATION, PARAM_BIT(REGION),            \
-         PARAM_BIT(TABLE), HEAL_ALL, SIGN_HIT,                                                     \
+         PARAM_BIT(TABLE), HEAL_ALL, EFFECT_HIT,                                                   \
          "Holds replication into and out of a Region, or of one table there; clients are served",  \
          .phrase = {"replication was paused for ", "", SEVERITY_CUT_OFF})                          \
     VERB(CLIENT_BLOCK, "client.block", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
-         PARAM_BIT(HOW) | PARAM_BIT(PERCENT), HEAL_ALL, SIGN_HIT,                                  \
+         PARAM_BIT(HOW) | PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_HIT,                                \
          "Keeps clients from a Region; replication goes on", .flags = VERB_REFUSES_CLIENTS,        \
          .phrase = {"clients were cut off from ", "", SEVERITY_CUT_OFF})                           \
     VERB(PROCESS_KILL, "process.kill", HOLDS, PROCESS, PARAM_BIT(REGION), KILL_HOW, PROCESS_START, \
-         SIGN_STOPPED, "Ends a Region's process", .flags = VERB_KILLS,                             \
+         EFFECT_STOPPED, "Ends a Region's process", .flags = VERB_KILLS,                           \
          .phrase = {"", " went down", SEVERITY_DOWN})                                              \
     VERB(PROCESS_START, "process.start", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
-         SIGN_RUNNING,                                                                             \
+         EFFECT_RUNNING,                                                                           \
          "Starts a killed Region on its data, and any others that the same fault killed",          \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(PROCESS_RESTART, "process.restart", ONCE, PROCESS, PARAM_BIT(REGION),                     \
-         KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL, SIGN_RESTARTED | SIGN_RUNNING,                      \
+         KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_RESTARTED | EFFECT_RUNNING,                  \
          "Ends a Region's process and starts it after `down`", .flags = VERB_KILLS,                \
          .phrase = {"", " went down for a restart", SEVERITY_DOWN})                                \
     VERB(PROCESS_RESTART_LOOP, "process.restart-loop", HOLDS, PROCESS,                             \
          PARAM_BIT(REGION) | PARAM_BIT(PERIOD), KILL_HOW | PARAM_BIT(DOWN), PROCESS_START,         \
-         SIGN_RESTARTED,                                                                           \
+         EFFECT_RESTARTED,                                                                         \
          "Ends a Region's process at the start of each period, and starts it after `down`",        \
          .flags = VERB_KILLS,                                                                      \
          .phrase = {"", " began to restart again and again", SEVERITY_CUT_OFF})                    \
     VERB(PROCESS_PAUSE, "process.pause", HOLDS, PROCESS, PARAM_BIT(REGION), 0, PROCESS_RESUME,     \
-         SIGN_STOPPED, "Freezes a Region's process (SIGSTOP)", .flags = VERB_PAUSES,               \
+         EFFECT_STOPPED, "Freezes a Region's process (SIGSTOP)", .flags = VERB_PAUSES,             \
          .phrase = {"", " froze", SEVERITY_CUT_OFF})                                               \
     VERB(PROCESS_HICCUP, "process.hiccup", HOLDS, PROCESS, PARAM_BIT(REGION) | PARAM_BIT(PERIOD),  \
-         PARAM_BIT(DOWN), PROCESS_RESUME, SIGN_STOPPED,                                            \
+         PARAM_BIT(DOWN), PROCESS_RESUME, EFFECT_STOPPED,                                          \
          "Freezes a Region's process for `down` at the start of each period (SIGSTOP)",            \
          .flags = VERB_PAUSES, .phrase = {"", " began to freeze again and again", SEVERITY_OTHER}) \
     VERB(PROCESS_RESUME, "process.resume", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
-         SIGN_RUNNING,                                                                             \
+         EFFECT_RUNNING,                                                                           \
          "Resumes a paused Region (SIGCONT), and any others that the same fault paused",           \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(CLOCK_OFFSET, "clock.offset", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,     \
-         CLOCK_RESET, SIGN_CONFIRMED,                                                              \
+         CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
          "Sets a Region's wall clock `offset` away from the true time",                            \
          .phrase = {"the clock was set wrong in ", "", SEVERITY_OTHER})                            \
     VERB(CLOCK_RATE, "clock.rate", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(PPM), 0,            \
-         CLOCK_RESET, SIGN_CONFIRMED, "Lets a Region's wall clock run fast or slow")               \
+         CLOCK_RESET, EFFECT_CONFIRMED, "Lets a Region's wall clock run fast or slow")             \
     VERB(CLOCK_STEP, "clock.step", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,         \
-         CLOCK_RESET, SIGN_CONFIRMED,                                                              \
+         CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
          "Moves a Region's wall clock by `offset` from its present time")                          \
     VERB(CLOCK_STROBE, "clock.strobe", HOLDS, CLOCK,                                               \
          PARAM_BIT(REGION) | PARAM_BIT(OFFSET) | PARAM_BIT(PERIOD), 0, CLOCK_RESET,                \
-         SIGN_CONFIRMED, "Moves the clock by the offset and back, half a period each")             \
-    VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_ENDED,      \
+         EFFECT_CONFIRMED, "Moves the clock by the offset and back, half a period each")           \
+    VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,    \
          "Corrects a Region's clock, and any others that the same faults moved",                   \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
-         PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, SIGN_HIT, "No space is left (ENOSPC)",       \
+         PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT, "No space is left (ENOSPC)",     \
          .flags = VERB_STOPS_WRITES, .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})   \
     VERB(DISK_SLOW, "disk.slow", HOLDS, DISK, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                \
          PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) |            \
              PARAM_BIT(ZONE),                                                                      \
-         HEAL_ALL, SIGN_HIT, "Calls to the disk take longer",                                      \
+         HEAL_ALL, EFFECT_HIT, "Calls to the disk take longer",                                    \
          .phrase = {"the disk became slow in ", "", SEVERITY_OTHER})                               \
     VERB(DISK_FSYNC_ERROR, "disk.fsync_error", HOLDS, DISK, PARAM_BIT(REGION),                     \
-         PARAM_BIT(FILES) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL, SIGN_HIT,              \
+         PARAM_BIT(FILES) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,            \
          "fsync fails (EIO)")                                                                      \
     VERB(DISK_IO_ERROR, "disk.io_error", HOLDS, DISK, PARAM_BIT(REGION),                           \
          PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL,     \
-         SIGN_HIT, "Calls to the disk fail (EIO)")                                                 \
+         EFFECT_HIT, "Calls to the disk fail (EIO)")                                               \
     VERB(DISK_BITFLIP, "disk.bitflip", ONCE, DISK, PARAM_BIT(REGION),                              \
-         PARAM_BIT(FILES) | PARAM_BIT(BITS) | PARAM_BIT(ZONE), HEAL_ALL, SIGN_HIT,                 \
+         PARAM_BIT(FILES) | PARAM_BIT(BITS) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,               \
          "Flips bits in a Region's files")                                                         \
     VERB(DISK_TRUNCATE, "disk.truncate", ONCE, DISK, PARAM_BIT(REGION),                            \
-         PARAM_BIT(FILES) | PARAM_BIT(SIZE) | PARAM_BIT(ZONE), HEAL_ALL, SIGN_HIT,                 \
+         PARAM_BIT(FILES) | PARAM_BIT(SIZE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,               \
          "Cuts the end off the newest file")                                                       \
     VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
-         PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, SIGN_HIT,                              \
+         PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, EFFECT_HIT,                            \
          "Writes only half of the next write, and ends the process there",                         \
          .flags = VERB_KILLS | VERB_STOPS_WRITES)                                                  \
     VERB(DISK_WIPE, "disk.wipe", HOLDS, DISK, PARAM_BIT(REGION), 0, PROCESS_START,                 \
-         SIGN_STOPPED | SIGN_HIT, "Ends a Region's process and removes its data",                  \
+         EFFECT_STOPPED | EFFECT_HIT, "Ends a Region's process and removes its data",              \
          .flags = VERB_KILLS, .phrase = {"", " went down and lost its disk", SEVERITY_WIPED})      \
     VERB(LEADER_KILL, "leader.kill", HOLDS, LEADER, 0, PARAM_BIT(TABLE) | KILL_HOW, PROCESS_START, \
-         SIGN_STOPPED, "Ends the process that leads the table's groups (strong mode)",             \
+         EFFECT_STOPPED, "Ends the process that leads the table's groups (strong mode)",           \
          .flags = VERB_KILLS, .phrase = {"the leader, ", ", went down", SEVERITY_DOWN})            \
     VERB(LEADER_TRANSFER, "leader.transfer", ONCE, LEADER, 0, PARAM_BIT(TABLE) | PARAM_BIT(TO),    \
-         HEAL_ALL, SIGN_HIT | SIGN_CONFIRMED, "Hands leadership to another Region (strong mode)")  \
+         HEAL_ALL, EFFECT_HIT | EFFECT_CONFIRMED,                                                  \
+         "Hands leadership to another Region (strong mode)")                                       \
     VERB(API_ERROR, "api.error", HOLDS, CLIENTS, PARAM_BIT(REGION),                                \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR) | PARAM_BIT(APPLIED) |      \
              PARAM_BIT(FORM) | PARAM_BIT(ALTERNATE),                                               \
-         HEAL_ALL, SIGN_HIT,                                                                       \
+         HEAL_ALL, EFFECT_HIT,                                                                     \
          "Answers requests with an error; only with `applied` are they carried out",               \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \
          .phrase = {"", " began to answer with errors", SEVERITY_CUT_OFF})                         \
     VERB(API_THROTTLE, "api.throttle", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE) | THROTTLE_AIM, HEAL_ALL,   \
-         SIGN_HIT, "Throttles requests: all, or those of a table, an index or a key",              \
+         EFFECT_HIT, "Throttles requests: all, or those of a table, an index or a key",            \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \
          .phrase = {"", " began to throttle requests", SEVERITY_CUT_OFF})                          \
     VERB(INDEX_DELAY, "index.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0,        \
-         HEAL_ALL, SIGN_CONFIRMED, "Makes a Region's global secondary indexes lag by `delay`",     \
+         HEAL_ALL, EFFECT_CONFIRMED, "Makes a Region's global secondary indexes lag by `delay`",   \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(STREAM_SPLIT, "stream.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,       \
-         HEAL_ALL, SIGN_HIT, "Closes the open shards of the table's stream; each gets a child")    \
+         HEAL_ALL, EFFECT_HIT, "Closes the open shards of the table's stream; each gets a child")  \
     VERB(RANGE_SPLIT, "range.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE),            \
-         PARAM_BIT(KEY), HEAL_ALL, SIGN_HIT,                                                       \
+         PARAM_BIT(KEY), HEAL_ALL, EFFECT_HIT,                                                     \
          "Halves each key range of the table, or cuts before `key`")                               \
     VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), \
-         0, HEAL_ALL, SIGN_CONFIRMED,                                                              \
+         0, HEAL_ALL, EFFECT_CONFIRMED,                                                            \
          "Makes a Region's transactions keep their items for at least `delay`",                    \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(TTL_DELAY, "ttl.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0, HEAL_ALL,  \
-         SIGN_CONFIRMED, "Makes a Region delete expired items `delay` later",                      \
+         EFFECT_CONFIRMED, "Makes a Region delete expired items `delay` later",                    \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(READ_DELAY, "read.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
-         PARAM_BIT(PERCENT), HEAL_ALL, SIGN_CONFIRMED,                                             \
+         PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_CONFIRMED,                                           \
          "Makes a Region's eventually consistent reads lag by `delay`",                            \
          .flags = VERB_DELAY_IN_MS | VERB_WHOLE_PERCENT,                                           \
          .phrase = {"reads began to lag in ", "", SEVERITY_OTHER})                                 \
     VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
-         SIGN_CONFIRMED,                                                                           \
+         EFFECT_CONFIRMED,                                                                         \
          "Stops a zone; the key ranges that it leads stall until their lease ends",                \
          .flags = VERB_STOPS_PART, .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})       \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
-         SIGN_CONFIRMED, "Erases one of three copies, which the Region then rebuilds")             \
+         EFFECT_CONFIRMED, "Erases one of three copies, which the Region then rebuilds")           \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
-         SIGN_CONFIRMED,                                                                           \
+         EFFECT_CONFIRMED,                                                                         \
          "Fails the control plane, and the tables that a Region's routers do not know",            \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
-    VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_HIT,           \
+    VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
          "Resets a Region's connections to its PostgreSQL servers and refuses new ones",           \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"PostgreSQL became unreachable for ", "", SEVERITY_DOWN})                      \
     VERB(STORE_SLOW, "store.slow", HOLDS, STORE, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
-         PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, SIGN_HIT,                          \
+         PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, EFFECT_HIT,                        \
          "Adds `delay` to each round trip from a Region to its PostgreSQL servers",                \
          .phrase = {"PostgreSQL became slow for ", "", SEVERITY_OTHER})                            \
     VERB(STORE_KILL_PRIMARY, "store.kill_primary", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL,   \
-         SIGN_STOPPED, "Kills a Region's primary PostgreSQL server and promotes a standby",        \
+         EFFECT_STOPPED, "Kills a Region's primary PostgreSQL server and promotes a standby",      \
          .flags = VERB_STOPS_WRITES,                                                               \
          .phrase = {"the PostgreSQL primary of ", " was killed", SEVERITY_DOWN})                   \
-    VERB(STORE_HANG, "store.hang", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_STOPPED,     \
+    VERB(STORE_HANG, "store.hang", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_STOPPED,   \
          "Freezes a Region's primary PostgreSQL server (SIGSTOP) and promotes a standby",          \
          .flags = VERB_STOPS_WRITES,                                                               \
          .phrase = {"the PostgreSQL primary of ", " froze", SEVERITY_CUT_OFF})                     \
     VERB(REQUEST, "request", HOLDS, CLIENTS, PARAM_BIT(KIND),                                      \
-         REQUEST_AIM | PARAM_BIT(UNREPLICATED) | PARAM_BIT(KEEP), HEAL_ALL, SIGN_HIT,              \
+         REQUEST_AIM | PARAM_BIT(UNREPLICATED) | PARAM_BIT(KEEP), HEAL_ALL, EFFECT_HIT,            \
          "Injects a fault into single calls at the front door",                                    \
          .phrase = {"a fault was set for single calls to ", "", SEVERITY_OTHER})                   \
-    VERB(SERVICE_KILL, "service.kill", HOLDS, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_HIT,   \
+    VERB(SERVICE_KILL, "service.kill", HOLDS, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT, \
          "Kills a Region's instance of your service", .flags = VERB_REFUSES_CLIENTS,               \
          .phrase = {"the service in ", " was killed", SEVERITY_CUT_OFF})                           \
-    VERB(ROUTE_OFF, "route.off", HOLDS, SERVICE, PARAM_BIT(REGION), 0, ROUTE_ON, SIGN_HIT,         \
+    VERB(ROUTE_OFF, "route.off", HOLDS, SERVICE, PARAM_BIT(REGION), 0, ROUTE_ON, EFFECT_HIT,       \
          "Switches a Region's routing control off",                                                \
          .phrase = {"the routing control of ", " was switched off", SEVERITY_OTHER})               \
-    VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_ENDED,          \
+    VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,        \
          "Switches it on", .flags = VERB_ENDS_OTHERS)                                              \
     VERB(KMS_DISABLE, "kms.disable", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,        \
-         HEAL_ALL, SIGN_CONFIRMED, "Treats the table as if its KMS key were disabled",             \
+         HEAL_ALL, EFFECT_CONFIRMED, "Treats the table as if its KMS key were disabled",           \
          .phrase = {"a table's KMS key was disabled in ", "", SEVERITY_CUT_OFF})                   \
     VERB(KINESIS_DUPLICATE, "kinesis.duplicate", HOLDS, ITEMS,                                     \
-         PARAM_BIT(REGION) | PARAM_BIT(TABLE), PARAM_BIT(PERCENT), HEAL_ALL, SIGN_HIT,             \
+         PARAM_BIT(REGION) | PARAM_BIT(TABLE), PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_HIT,           \
          "Repeats and swaps the table's Kinesis records",                                          \
          .phrase = {"the fault kinesis.duplicate was set in ", "", SEVERITY_OTHER})                \
     VERB(REGION_DISABLE, "region.disable", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,           \
-         SIGN_CONFIRMED,                                                                           \
+         EFFECT_CONFIRMED,                                                                         \
          "Disables a Region for the account: its calls fail and its replication stops",            \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"", " was disabled", SEVERITY_CUT_OFF})                                        \
     VERB(REPLICATION_LAG, "replication.lag", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),   \
-         PARAM_BIT(TO) | PARAM_BIT(TABLE), HEAL_ALL, SIGN_CONFIRMED,                               \
+         PARAM_BIT(TO) | PARAM_BIT(TABLE), HEAL_ALL, EFFECT_CONFIRMED,                             \
          "Adds `delay` to the lag of a Region's writes to eventual tables; its links stay alive",  \
          .flags = VERB_DELAY_IN_MS,                                                                \
          .phrase = {"replication from ", " was delayed", SEVERITY_OTHER})                          \
     VERB(API_DELAY, "api.delay", HOLDS, CLIENTS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
          PARAM_BIT(JITTER) | PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE),        \
-         HEAL_ALL, SIGN_HIT, "Carries requests out, and sends their responses `delay` late",       \
+         HEAL_ALL, EFFECT_HIT, "Carries requests out, and sends their responses `delay` late",     \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
          .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
-    VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, SIGN_HIT,           \
+    VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
          "Closes and refuses connections to a Region; in a sandbox, its names do not resolve",     \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"DNS failed for ", "", SEVERITY_CUT_OFF})                                      \
-    VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, SIGN_ENDED,                    \
+    VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, EFFECT_ENDED,                  \
          "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, 0, "Ends all faults",                 \
          .flags = VERB_ENDS_OTHERS)
@@ -408,7 +409,7 @@ struct scenario_verb_info {
     enum scenario_target target;
     uint64_t required, optional; /* sets of PARAM_BIT */
     enum scenario_verb undo;
-    uint32_t signs; /* enum fault_sign */
+    uint32_t effects; /* enum fault_effect */
     const char *help;
     uint32_t flags; /* enum scenario_verb_flag */
     struct scenario_phrase phrase;

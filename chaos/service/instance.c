@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Keeps one copy of the service in the state that its Region, commands and faults want. A copy that
- * the user runs has the same states, but they change only the switch's way to it. */
+/* Keeps one instance of the service in the state that its Region, commands and faults want. An
+ * instance that the user runs has the same states, but they change only the load balancer's way to
+ * it. */
 
 #include <errno.h>
 #include <fcntl.h>
@@ -33,15 +34,15 @@ static int bind_port(int type, uint16_t port)
 
 /* Not every server can bind a port that address_hold keeps. So the port is only seen to be free,
  * and the UDP port of the same number keeps other clusters from choosing it. */
-static bool claim_port(struct stack *stack)
+static bool claim_port(struct instance *instance)
 {
     for (uint64_t i = 0, first = uv_hrtime() / 1000; i < PORT_COUNT; i++) {
         uint16_t port = (uint16_t)(PORT_LOW + (first + i) % PORT_COUNT);
         int claim = bind_port(SOCK_DGRAM, port);
         int trial cleanup(file_close) = claim < 0 ? -1 : bind_port(SOCK_STREAM, port);
         if (trial >= 0) {
-            stack->port_claim = claim;
-            snprintf(stack->address, sizeof(stack->address), "127.0.0.1:%u", port);
+            instance->port_claim = claim;
+            snprintf(instance->address, sizeof(instance->address), "127.0.0.1:%u", port);
             return true;
         }
         file_close(&claim);
@@ -49,55 +50,55 @@ static bool claim_port(struct stack *stack)
     return false;
 }
 
-/* The sandbox has opened its own ports in the copy's network already. */
-static bool take_fixed_port(struct stack *stack, struct buf *error)
+/* The sandbox has opened its own ports in the instance's network already. */
+static bool take_fixed_port(struct instance *instance, struct buf *error)
 {
-    const struct address address = {"127.0.0.1", (uint16_t)stack->stacks->settings->port};
-    address_print(&address, stack->address);
-    return !network_has_listener(stack->network, &(struct address){"0.0.0.0", address.port}) ||
+    const struct address address = {"127.0.0.1", (uint16_t)instance->instances->settings->port};
+    address_print(&address, instance->address);
+    return !network_has_listener(instance->network, &(struct address){"0.0.0.0", address.port}) ||
            text_fail(error,
                      "the service's port %u is taken in the sandbox, by the cluster or by "
                      "--allow-port: give that server another port",
                      address.port);
 }
 
-static bool choose_port(struct stack *stack, struct buf *error)
+static bool choose_port(struct instance *instance, struct buf *error)
 {
-    if (stack->stacks->settings->port != 0)
-        return take_fixed_port(stack, error);
-    return claim_port(stack) || text_fail(error, "no port is free for the service in %s: %s",
-                                          stack->region->name, strerror(errno));
+    if (instance->instances->settings->port != 0)
+        return take_fixed_port(instance, error);
+    return claim_port(instance) || text_fail(error, "no port is free for the service in %s: %s",
+                                             instance->region->name, strerror(errno));
 }
 
-bool copy_init(struct stack *stack, struct buf *error)
+bool instance_init(struct instance *instance, struct buf *error)
 {
-    const struct stacks *stacks = stack->stacks;
-    const char *name = stack->region->name,
-               *given = stacks->settings->addresses[stack_index(stack)];
-    stack->port_claim = -1;
-    stack->external = given != NULL;
-    if (!stack->external && stacks->config.networks != NULL)
-        stack->network = &stacks->config.networks[stack_index(stack)];
-    if (stack->external)
-        snprintf(stack->address, sizeof(stack->address), "%s", given);
-    else if (!choose_port(stack, error))
+    const struct instances *instances = instance->instances;
+    const char *name = instance->region->name,
+               *given = instances->settings->addresses[instance_index(instance)];
+    instance->port_claim = -1;
+    instance->external = given != NULL;
+    if (!instance->external && instances->config.networks != NULL)
+        instance->network = &instances->config.networks[instance_index(instance)];
+    if (instance->external)
+        snprintf(instance->address, sizeof(instance->address), "%s", given);
+    else if (!choose_port(instance, error))
         return false;
     else
-        unlink(stack->log = text_new(SERVICE_LOG_FORMAT, stacks->config.directory, name));
-    snprintf(stack->mark, sizeof(stack->mark), "x-tidemark-region: %s\r\n", name);
-    struct socket_source *sockets = stack->network != NULL ? &stack->network->sockets : NULL;
-    stack->target = (struct relay_target){stack->address, stack->mark, RELAY_CUT, sockets};
-    stack->client = client_new(
-        stacks->loop, &(struct client_config){.address = stack->address, .sockets = sockets});
+        unlink(instance->log = text_new(SERVICE_LOG_FORMAT, instances->config.directory, name));
+    snprintf(instance->mark, sizeof(instance->mark), "x-tidemark-region: %s\r\n", name);
+    struct socket_source *sockets = instance->network != NULL ? &instance->network->sockets : NULL;
+    instance->target = (struct relay_target){instance->address, instance->mark, RELAY_CUT, sockets};
+    instance->client = client_new(
+        instances->loop, &(struct client_config){.address = instance->address, .sockets = sockets});
     return true;
 }
 
-void copy_deinit(struct stack *stack)
+void instance_deinit(struct instance *instance)
 {
-    client_free(stack->client);
-    file_close(&stack->port_claim);
-    free(stack->log);
-    free(stack->failure);
+    client_free(instance->client);
+    file_close(&instance->port_claim);
+    free(instance->log);
+    free(instance->failure);
 }
 
 /* ---- Its state ---- */
@@ -105,164 +106,170 @@ void copy_deinit(struct stack *stack)
 static void on_start_timer(uv_timer_t *timer);
 
 /* A paused process of ours still gets requests, and carries them out late. */
-static void enter(struct stack *stack, enum copy_state state)
+static void enter(struct instance *instance, enum instance_state state)
 {
-    if (state == COPY_PAUSED || stack->state == COPY_PAUSED)
-        *(state == COPY_PAUSED ? &stack->paused_ns : &stack->resumed_ns) = uv_hrtime();
-    stack->state = state;
-    stack->failing = state == COPY_DEAD || state == COPY_PAUSED;
-    relay_set_way(stack->stacks->relay, &stack->target,
-                  state == COPY_DEAD                        ? RELAY_CUT
-                  : state == COPY_PAUSED && stack->external ? RELAY_FROZEN
-                                                            : RELAY_OPEN);
-    if (stack->probe != NULL)
-        client_cancel(steal(&stack->probe));
-    uv_timer_stop(&stack->start_timer);
-    if (state != COPY_STARTING)
+    if (state == INSTANCE_PAUSED || instance->state == INSTANCE_PAUSED)
+        *(state == INSTANCE_PAUSED ? &instance->paused_ns : &instance->resumed_ns) = uv_hrtime();
+    instance->state = state;
+    instance->failing = state == INSTANCE_DEAD || state == INSTANCE_PAUSED;
+    relay_set_way(instance->instances->relay, &instance->target,
+                  state == INSTANCE_DEAD                           ? RELAY_CUT
+                  : state == INSTANCE_PAUSED && instance->external ? RELAY_FROZEN
+                                                                   : RELAY_OPEN);
+    if (instance->probe != NULL)
+        client_cancel(steal(&instance->probe));
+    uv_timer_stop(&instance->start_timer);
+    if (state != INSTANCE_STARTING)
         return;
-    stack->started_ns = uv_hrtime();
-    stack->told_ns = 0;
-    uv_timer_start(&stack->start_timer, on_start_timer, 0, PROBE_MS);
+    instance->started_ns = uv_hrtime();
+    instance->told_ns = 0;
+    uv_timer_start(&instance->start_timer, on_start_timer, 0, PROBE_MS);
 }
 
-void copy_kill(struct stack *stack)
+void instance_kill(struct instance *instance)
 {
-    if (stack->runs)
-        program_supervisor_kill(&stack->supervisor);
-    stack->has_answered = false;
-    enter(stack, COPY_DEAD);
+    if (instance->runs)
+        program_supervisor_kill(&instance->supervisor);
+    instance->has_answered = false;
+    enter(instance, INSTANCE_DEAD);
 }
 
 /* Takes the reason, which is a clause. */
-static void fail(struct stack *stack, char *reason)
+static void fail(struct instance *instance, char *reason)
 {
     struct buf text cleanup(buf_deinit) = {0};
-    stack->failure = text_new("the service in %s %s", stack->region->name, reason);
+    instance->failure = text_new("the service in %s %s", instance->region->name, reason);
     free(reason);
-    copy_kill(stack);
-    switch_note(stack, SWITCH_CRASHED);
-    buf_append_text(&text, stack->failure);
-    if (!stack->external) {
-        buf_printf(&text, "\nthe end of %s:\n", stack->log);
-        program_output_tail(stack->log, stack->log_from, &text);
+    instance_kill(instance);
+    balancer_note(instance, BALANCER_CRASHED);
+    buf_append_text(&text, instance->failure);
+    if (!instance->external) {
+        buf_printf(&text, "\nthe end of %s:\n", instance->log);
+        program_output_tail(instance->log, instance->log_from, &text);
         text.len--;
     }
-    stack_tell(stack, buf_text(&text));
+    instance_tell(instance, buf_text(&text));
 }
 
-void copy_reap(struct stack *stack, int flags)
+void instance_reap(struct instance *instance, int flags)
 {
     int code;
-    if (!stack->runs || !program_supervisor_reap(&stack->supervisor, flags, &code))
+    if (!instance->runs || !program_supervisor_reap(&instance->supervisor, flags, &code))
         return;
-    stack->runs = false;
-    if (stack->state == COPY_DEAD || stack->stacks->stage == STACKS_STOPPING)
-        copy_kill(stack);
+    instance->runs = false;
+    if (instance->state == INSTANCE_DEAD || instance->instances->stage == INSTANCES_STOPPING)
+        instance_kill(instance);
     else
-        fail(stack, text_new("ended by itself with exit code %d%s", code,
-                             stack->has_answered ? ""
-                             : code != 0         ? ", before it answered"
-                                                 : ": its command must stay in the foreground"));
+        fail(instance, text_new("ended by itself with exit code %d%s", code,
+                                instance->has_answered ? ""
+                                : code != 0            ? ", before it answered"
+                                            : ": its command must stay in the foreground"));
 }
 
 /* ---- Its start ---- */
 
-struct client_request *copy_ask(struct stack *stack, uint64_t timeout_ns,
-                                void (*done)(void *context, const struct http_answer *answer),
-                                void *context)
+struct client_request *instance_ask(struct instance *instance, uint64_t timeout_ns,
+                                    void (*done)(void *context, const struct http_answer *answer),
+                                    void *context)
 {
-    const char *path = stack->stacks->quiet ? NULL : stack->stacks->settings->health;
+    const char *path = instance->instances->quiet ? NULL : instance->instances->settings->health;
     const struct http_header headers[] = {
         {bytes_literal("user-agent"), bytes_literal("tidemark-health-check")}};
     const struct client_call call = {.method = bytes_literal("GET"),
                                      .path = bytes_text(path != NULL ? path : "/"),
                                      .headers = headers,
                                      .header_count = array_len(headers),
-                                     .timeout_ms = timeout_ns / STACKS_MS_NS,
+                                     .timeout_ms = timeout_ns / INSTANCES_MS_NS,
                                      .own_connection = true,
                                      .status_only = true,
                                      .connect_only = path == NULL};
-    return client_send(stack->client, &call, done, context);
+    return client_send(instance->client, &call, done, context);
 }
 
 static void on_probed(void *context, const struct http_answer *answer)
 {
-    struct stack *stack = context;
-    stack->probe = NULL;
+    struct instance *instance = context;
+    instance->probe = NULL;
     if (answer->status == 0)
         return;
-    stack->has_answered = true;
-    enter(stack, COPY_RUNNING);
-    stacks_update(stack->stacks);
+    instance->has_answered = true;
+    enter(instance, INSTANCE_RUNNING);
+    instances_update(instance->instances);
 }
 
 static void on_start_timer(uv_timer_t *timer)
 {
-    struct stack *stack = container_of(timer, struct stack, start_timer);
-    uint64_t limit_ns = stack->stacks->settings->start_ns, ns = uv_hrtime() - stack->started_ns;
-    const char *hint = stack->external || stack->stacks->settings->port != 0
+    struct instance *instance = container_of(timer, struct instance, start_timer);
+    uint64_t limit_ns = instance->instances->settings->start_ns,
+             ns = uv_hrtime() - instance->started_ns;
+    const char *hint = instance->external || instance->instances->settings->port != 0
                            ? ""
                            : "; it must listen on $PORT, or on the port of its setting `port`";
-    if (stack->probe == NULL)
-        stack->probe = copy_ask(stack, 0, on_probed, stack);
+    if (instance->probe == NULL)
+        instance->probe = instance_ask(instance, 0, on_probed, instance);
     if (ns >= limit_ns) {
-        fail(stack, text_new("did not answer at %s within its start_timeout of %g s%s",
-                             stack->address, (double)limit_ns / 1e9, hint));
-        stacks_update(stack->stacks);
-    } else if (ns / STACKS_MS_NS >= TELL_FIRST_MS &&
-               (stack->told_ns == 0 || (ns - stack->told_ns) / STACKS_MS_NS >= TELL_AGAIN_MS)) {
-        char *text cleanup(text_release) =
-            text_new("waiting for the service in %s to start at %s (%.0f s of %g s)",
-                     stack->region->name, stack->address, (double)ns / 1e9, (double)limit_ns / 1e9);
-        stack->told_ns = ns;
-        stack_tell(stack, text);
+        fail(instance, text_new("did not answer at %s within its start_timeout of %g s%s",
+                                instance->address, (double)limit_ns / 1e9, hint));
+        instances_update(instance->instances);
+    } else if (ns / INSTANCES_MS_NS >= TELL_FIRST_MS &&
+               (instance->told_ns == 0 ||
+                (ns - instance->told_ns) / INSTANCES_MS_NS >= TELL_AGAIN_MS)) {
+        char *text cleanup(text_release) = text_new(
+            "waiting for the service in %s to start at %s (%.0f s of %g s)", instance->region->name,
+            instance->address, (double)ns / 1e9, (double)limit_ns / 1e9);
+        instance->told_ns = ns;
+        instance_tell(instance, text);
     }
 }
 
 /* Returns 0 or an errno. The log goes on from start to start, until it is full. */
-static int spawn(struct stack *stack)
+static int spawn(struct instance *instance)
 {
-    struct text_list *environment = &stack->stacks->environment;
-    int fd cleanup(file_close) = open(stack->log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    struct text_list *environment = &instance->instances->environment;
+    int fd cleanup(file_close) =
+        open(instance->log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
     if (fd < 0 || (lseek(fd, 0, SEEK_END) > (off_t)SUPERVISOR_OUTPUT_MAX && ftruncate(fd, 0) != 0))
         return errno;
-    stack->log_from = lseek(fd, 0, SEEK_END);
-    exec_place(environment, stack->region->name, strrchr(stack->address, ':') + 1);
+    instance->log_from = lseek(fd, 0, SEEK_END);
+    exec_place(environment, instance->region->name, strrchr(instance->address, ':') + 1);
     const struct program_supervisor_config config = {
-        (char *const *)(uintptr_t)stack->stacks->settings->exec,
+        (char *const *)(uintptr_t)instance->instances->settings->exec,
         environment->at,
         fd,
         SUPERVISOR_OUTPUT_MAX,
-        stack->network != NULL ? &stack->network->entry : NULL,
-        stack->stacks->config.cluster->mask};
-    int reason = program_supervisor_start(&config, &stack->supervisor);
-    stack->runs = reason == 0;
+        instance->network != NULL ? &instance->network->entry : NULL,
+        instance->instances->config.cluster->mask};
+    int reason = program_supervisor_start(&config, &instance->supervisor);
+    instance->runs = reason == 0;
     return reason;
 }
 
-/* A Region that starts again starts its copy too, whatever had ended that. */
-void copy_update(struct stack *stack)
+/* A Region that starts again starts its instance too, whatever had ended that. */
+void instance_update(struct instance *instance)
 {
-    const struct region_process *region = stack->region;
+    const struct region_process *region = instance->region;
     bool paused = region->state == REGION_PAUSED;
     bool alive = (paused || region->state == REGION_RUNNING) && !region->end_expected;
     if (!alive) {
-        stack->killed = false;
-        free(steal(&stack->failure));
+        instance->killed = false;
+        free(steal(&instance->failure));
     }
-    if (!alive || stack->killed || stack->kill_faults > 0 || stack->failure != NULL) {
-        if (stack->state != COPY_DEAD)
-            copy_kill(stack);
-    } else if (stack->state != COPY_DEAD && paused != (stack->state == COPY_PAUSED)) {
-        if (stack->runs)
-            program_supervisor_pause(&stack->supervisor, paused);
-        enter(stack, paused ? COPY_PAUSED : stack->has_answered ? COPY_RUNNING : COPY_STARTING);
-    } else if (stack->state == COPY_DEAD && !paused && !stack->runs) {
-        int reason = stack->external ? 0 : spawn(stack);
+    if (!alive || instance->killed || instance->kill_faults > 0 || instance->failure != NULL) {
+        if (instance->state != INSTANCE_DEAD)
+            instance_kill(instance);
+    } else if (instance->state != INSTANCE_DEAD && paused != (instance->state == INSTANCE_PAUSED)) {
+        if (instance->runs)
+            program_supervisor_pause(&instance->supervisor, paused);
+        enter(instance, paused                   ? INSTANCE_PAUSED
+                        : instance->has_answered ? INSTANCE_RUNNING
+                                                 : INSTANCE_STARTING);
+    } else if (instance->state == INSTANCE_DEAD && !paused && !instance->runs) {
+        int reason = instance->external ? 0 : spawn(instance);
         if (reason == 0)
-            enter(stack, COPY_STARTING);
+            enter(instance, INSTANCE_STARTING);
         else
-            fail(stack, text_new("can't be started: %s",
-                                 program_supervisor_error(stack->stacks->settings->exec, reason)));
+            fail(instance,
+                 text_new("can't be started: %s",
+                          program_supervisor_error(instance->instances->settings->exec, reason)));
     }
 }

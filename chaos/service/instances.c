@@ -13,153 +13,152 @@
 
 enum { STOP_GRACE_MS = 5000 };
 
-struct stack *stacks_find(const struct region_process *region)
+struct instance *instances_find(const struct region_process *region)
 {
-    struct stacks *stacks = region->cluster->stacks;
-    for (uint32_t i = 0; stacks != NULL && i < stacks->count; i++)
-        if (stacks->at[i].region == region)
-            return &stacks->at[i];
+    struct instances *instances = region->cluster->instances;
+    for (uint32_t i = 0; instances != NULL && i < instances->count; i++)
+        if (instances->at[i].region == region)
+            return &instances->at[i];
     return NULL;
 }
 
-void stack_tell(const struct stack *stack, const char *text)
+void instance_tell(const struct instance *instance, const char *text)
 {
-    const struct stacks_config *config = &stack->stacks->config;
-    events_add(config->cluster, "service", stack->region, NULL, "T%.*s.",
+    const struct instances_config *config = &instance->instances->config;
+    events_add(config->cluster, "service", instance->region, NULL, "T%.*s.",
                (int)strcspn(text + 1, "\n"), text + 1);
     config->changed(config->context, text);
 }
 
 /* ---- Following the Regions ---- */
 
-/* A copy that is being killed may be due to start again. */
-bool stacks_are_starting(const struct stacks *stacks)
+/* An instance that is being killed may be due to start again. */
+bool instances_are_starting(const struct instances *instances)
 {
-    for (uint32_t i = 0; stacks != NULL && i < stacks->count; i++)
-        if (stacks->at[i].state == COPY_STARTING ||
-            (stacks->at[i].state == COPY_DEAD && stacks->at[i].runs))
+    for (uint32_t i = 0; instances != NULL && i < instances->count; i++)
+        if (instances->at[i].state == INSTANCE_STARTING ||
+            (instances->at[i].state == INSTANCE_DEAD && instances->at[i].runs))
             return true;
     return false;
 }
 
-const char *stacks_failure(const struct stacks *stacks)
+const char *instances_failure(const struct instances *instances)
 {
-    if (stacks == NULL)
+    if (instances == NULL)
         return NULL;
-    if (stacks->stage == STACKS_STOPPING)
+    if (instances->stage == INSTANCES_STOPPING)
         return "the service is stopping";
-    stacks_each(stack, stacks)
-        if (stack->failure != NULL)
-            return stack->failure;
-    return cluster_interruption(stacks->config.cluster);
+    instances_each(instance, instances) if (instance->failure != NULL) return instance->failure;
+    return cluster_interruption(instances->config.cluster);
 }
 
-void stacks_update(struct stacks *stacks)
+void instances_update(struct instances *instances)
 {
-    if (stacks == NULL || stacks->stage == STACKS_IDLE || stacks->stage == STACKS_STOPPING)
+    if (instances == NULL || instances->stage == INSTANCES_IDLE ||
+        instances->stage == INSTANCES_STOPPING)
         return;
-    stacks_each(stack, stacks)
-        copy_update(stack);
-    bool settled = !stacks_are_starting(stacks);
-    if (settled && stacks->stage == STACKS_STARTING) {
-        stacks->stage = STACKS_SERVING;
-        switch_begin(stacks);
+    instances_each(instance, instances) instance_update(instance);
+    bool settled = !instances_are_starting(instances);
+    if (settled && instances->stage == INSTANCES_STARTING) {
+        instances->stage = INSTANCES_SERVING;
+        balancer_begin(instances);
     }
-    switch_update(stacks);
+    balancer_update(instances);
     if (settled)
-        cluster_end_waits(&stacks->waits, stacks_failure(stacks) == NULL);
+        cluster_end_waits(&instances->waits, instances_failure(instances) == NULL);
 }
 
-void stacks_wait(struct stacks *stacks, struct cluster_wait *wait)
+void instances_wait(struct instances *instances, struct cluster_wait *wait)
 {
-    if (stacks == NULL || stacks->stage == STACKS_STOPPING) {
-        wait->done(wait, stacks == NULL);
+    if (instances == NULL || instances->stage == INSTANCES_STOPPING) {
+        wait->done(wait, instances == NULL);
         return;
     }
-    list_append(&stacks->waits, &wait->link);
-    stacks_update(stacks);
+    list_append(&instances->waits, &wait->link);
+    instances_update(instances);
 }
 
 static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
-    struct stacks *stacks = container_of(handle, struct stacks, child);
-    stacks_each(stack, stacks)
-        copy_reap(stack, WNOHANG);
-    stacks_update(stacks);
-    stacks->config.changed(stacks->config.context, NULL);
+    struct instances *instances = container_of(handle, struct instances, child);
+    instances_each(instance, instances) instance_reap(instance, WNOHANG);
+    instances_update(instances);
+    instances->config.changed(instances->config.context, NULL);
 }
 
 /* ---- Commands ---- */
 
-static void forgive(struct stack *stack)
+static void forgive(struct instance *instance)
 {
-    stack->killed = false;
-    free(steal(&stack->failure));
+    instance->killed = false;
+    free(steal(&instance->failure));
 }
 
-void stack_restart(struct stack *stack)
+void instance_restart(struct instance *instance)
 {
-    copy_kill(stack);
-    copy_reap(stack, 0);
-    forgive(stack);
-    stacks_update(stack->stacks);
+    instance_kill(instance);
+    instance_reap(instance, 0);
+    forgive(instance);
+    instances_update(instance->instances);
 }
 
-void stacks_heal(struct stacks *stacks)
+void instances_heal(struct instances *instances)
 {
-    for (uint32_t i = 0; stacks != NULL && i < stacks->count; i++)
-        forgive(&stacks->at[i]);
-    stacks_update(stacks);
+    for (uint32_t i = 0; instances != NULL && i < instances->count; i++)
+        forgive(&instances->at[i]);
+    instances_update(instances);
 }
 
-void stacks_note_leftovers(const struct region_process *region, json_t *notes)
+void instances_note_leftovers(const struct region_process *region, json_t *notes)
 {
-    const struct stack *stack = stacks_find(region);
-    if (stack != NULL && stack->off)
+    const struct instance *instance = instances_find(region);
+    if (instance != NULL && instance->off)
         json_array_append_new(
             notes, json_sprintf("the routing control of %s stays off until `tidemark route on`",
                                 region->name));
-    if (stack != NULL && stack->failure != NULL)
-        json_array_append_new(notes, json_string(stack->failure));
+    if (instance != NULL && instance->failure != NULL)
+        json_array_append_new(notes, json_string(instance->failure));
 }
 
-void stacks_set_quiet(struct stacks *stacks, bool quiet)
+void instances_set_quiet(struct instances *instances, bool quiet)
 {
-    if (stacks != NULL)
-        stacks->quiet = quiet;
+    if (instances != NULL)
+        instances->quiet = quiet;
 }
 
 /* ---- Status ---- */
 
-const char *stacks_url(const struct stacks *stacks)
+const char *instances_url(const struct instances *instances)
 {
-    return stacks == NULL ? NULL : stacks->url;
+    return instances == NULL ? NULL : instances->url;
 }
 
-bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns)
+bool instances_have_served(const struct instances *instances, uint64_t since_ns)
 {
-    return stacks != NULL && stacks->served_ns >= since_ns;
+    return instances != NULL && instances->served_ns >= since_ns;
 }
 
-struct stacks_attempts stacks_attempts(const struct stacks *stacks)
+struct instances_attempts instances_attempts(const struct instances *instances)
 {
-    return stacks != NULL ? stacks->attempts : (struct stacks_attempts){0};
+    return instances != NULL ? instances->attempts : (struct instances_attempts){0};
 }
 
-json_t *stack_describe(const struct stack *stack)
+json_t *instance_describe(const struct instance *instance)
 {
     static const char *const states[] = {"dead", "starting", "running", "paused"};
-    const struct routing *routing = &stack->stacks->routing;
-    uint8_t index = stack_index(stack);
-    return json_pack(
-        "{s:s, s:s, s:s, s:s, s:f, s:I, s:I, s:s, s:o, s:s?}", "name", stack->region->name, "state",
-        stack->external && stack->state == COPY_RUNNING ? "external" : states[stack->state],
-        "health", routing->healthy >> index & 1 ? "healthy" : "unhealthy", "route",
-        routing->on >> index & 1 ? "on" : "off", "users_percent",
-        100 * routing_share(routing, index), "good", (json_int_t)stack->good, "bad",
-        (json_int_t)stack->bad, "address", stack->address, "log", text_json_new(stack->log),
-        "failure", stack->failure);
+    const struct routing *routing = &instance->instances->routing;
+    uint8_t index = instance_index(instance);
+    return json_pack("{s:s, s:s, s:s, s:s, s:f, s:I, s:I, s:s, s:o, s:s?}", "name",
+                     instance->region->name, "state",
+                     instance->external && instance->state == INSTANCE_RUNNING
+                         ? "external"
+                         : states[instance->state],
+                     "health", routing->healthy >> index & 1 ? "healthy" : "unhealthy", "route",
+                     routing->on >> index & 1 ? "on" : "off", "users_percent",
+                     100 * routing_share(routing, index), "good", (json_int_t)instance->good, "bad",
+                     (json_int_t)instance->bad, "address", instance->address, "log",
+                     text_json_new(instance->log), "failure", instance->failure);
 }
 
 struct seconds { /* of each Region, by their age */
@@ -170,7 +169,7 @@ struct seconds { /* of each Region, by their age */
 static void count_seconds(const struct operation_log *log, uint32_t count, struct seconds *seconds)
 {
     check(count <= TRAFFIC_SECONDS_MAX);
-    const uint64_t second_ns = 1000 * STACKS_MS_NS;
+    const uint64_t second_ns = 1000 * INSTANCES_MS_NS;
     seconds->now = uv_hrtime() / second_ns;
     for (uint32_t i = log->count; i > 0; i--) {
         const struct operation *row = &log->rows[i - 1];
@@ -182,14 +181,14 @@ static void count_seconds(const struct operation_log *log, uint32_t count, struc
 }
 
 /* Lists the last whole seconds, the oldest first. */
-static json_t *list_seconds(const struct stack *stack, const struct seconds *seconds,
+static json_t *list_seconds(const struct instance *instance, const struct seconds *seconds,
                             uint32_t count)
 {
-    const struct loop *loop = stack->stacks->config.cluster->loop;
-    const uint64_t zero_ms = loop->wall_ms - loop->mono_ns / STACKS_MS_NS;
+    const struct loop *loop = instance->instances->config.cluster->loop;
+    const uint64_t zero_ms = loop->wall_ms - loop->mono_ns / INSTANCES_MS_NS;
     json_t *list = json_array();
     for (uint32_t age = count; age > 0; age--) {
-        const uint32_t *counts = seconds->counts[stack_index(stack)][age];
+        const uint32_t *counts = seconds->counts[instance_index(instance)][age];
         json_array_append_new(
             list, json_pack("{s:I, s:I, s:I}", "at_ms",
                             (json_int_t)zero_ms + ((json_int_t)seconds->now - age) * 1000, "good",
@@ -198,41 +197,42 @@ static json_t *list_seconds(const struct stack *stack, const struct seconds *sec
     return list;
 }
 
-json_t *stacks_describe(struct stacks *stacks, uint32_t seconds)
+json_t *instances_describe(struct instances *instances, uint32_t seconds)
 {
-    if (stacks == NULL)
+    if (instances == NULL)
         return NULL;
     struct seconds counted = {0};
     if (seconds > 0)
-        count_seconds(&stacks->operations, seconds, &counted);
+        count_seconds(&instances->operations, seconds, &counted);
     json_t *regions = json_array();
-    stacks_each(stack, stacks) {
-        json_t *copy = stack_describe(stack);
+    instances_each(instance, instances)
+    {
+        json_t *json = instance_describe(instance);
         if (seconds > 0)
-            json_object_set_new(copy, "seconds", list_seconds(stack, &counted, seconds));
-        json_array_append_new(regions, copy);
+            json_object_set_new(json, "seconds", list_seconds(instance, &counted, seconds));
+        json_array_append_new(regions, json);
     }
-    return json_pack("{s:s, s:s, s:o}", "url", stacks->url, "policy",
-                     service_policy_name(stacks->settings->policy), "regions", regions);
+    return json_pack("{s:s, s:s, s:o}", "url", instances->url, "policy",
+                     service_policy_name(instances->settings->policy), "regions", regions);
 }
 
 /* ---- Life ---- */
 
-bool stacks_open(const struct stacks_config *config, struct buf *error)
+bool instances_open(const struct instances_config *config, struct buf *error)
 {
     struct cluster *cluster = config->cluster;
     const struct service_settings *settings = &cluster->config->service.settings;
     if (settings->regions == 0)
         return true;
-    struct stacks *stacks = cluster->stacks = xmalloc(sizeof(*stacks));
-    *stacks = (struct stacks){.config = *config, .loop = cluster->loop, .settings = settings};
-    cluster->update_stacks = stacks_update;
-    list_init(&stacks->waits);
-    check(uv_signal_init(&stacks->loop->uv, &stacks->child) == 0);
-    check(uv_signal_start(&stacks->child, on_child, SIGCHLD) == 0);
-    check(uv_timer_init(&stacks->loop->uv, &stacks->stop_timer) == 0);
-    check(uv_timer_init(&stacks->loop->uv, &stacks->routing_timer) == 0);
-    if (!switch_open(stacks, error))
+    struct instances *instances = cluster->instances = xmalloc(sizeof(*instances));
+    *instances = (struct instances){.config = *config, .loop = cluster->loop, .settings = settings};
+    cluster->update_instances = instances_update;
+    list_init(&instances->waits);
+    check(uv_signal_init(&instances->loop->uv, &instances->child) == 0);
+    check(uv_signal_start(&instances->child, on_child, SIGCHLD) == 0);
+    check(uv_timer_init(&instances->loop->uv, &instances->stop_timer) == 0);
+    check(uv_timer_init(&instances->loop->uv, &instances->routing_timer) == 0);
+    if (!balancer_open(instances, error))
         return false;
     struct exec_cluster programs = *config->programs;
     struct buf names cleanup(buf_deinit) = {0};
@@ -243,123 +243,125 @@ bool stacks_open(const struct stacks_config *config, struct buf *error)
     programs.variables = (const char *const *)cluster->config->variables.at;
     programs.pass_credentials = cluster->config->pass_credentials;
     programs.data = cluster->data;
-    programs.service = stacks->url;
+    programs.service = instances->url;
     programs.endpoints = cluster_list_endpoints(cluster, NULL);
-    exec_environment(&programs, &stacks->environment);
+    exec_environment(&programs, &instances->environment);
     json_decref(programs.endpoints);
     for (uint32_t i = 0; i < SERVICE_REGIONS_MAX; i++) {
         if ((settings->regions >> i & 1) == 0)
             continue;
-        struct stack *stack = &stacks->at[stacks->count];
-        *stack = (struct stack){stacks, &cluster->regions[i], .off = settings->off >> i & 1};
-        if (!copy_init(stack, error))
+        struct instance *instance = &instances->at[instances->count];
+        *instance =
+            (struct instance){instances, &cluster->regions[i], .off = settings->off >> i & 1};
+        if (!instance_init(instance, error))
             return false;
-        if (strcmp(stack->address, stacks->url + strlen("http://")) == 0) {
-            copy_deinit(stack);
-            return text_fail(error, "%s is the switch itself: choose another --switch",
-                             stacks->url);
+        if (strcmp(instance->address, instances->url + strlen("http://")) == 0) {
+            instance_deinit(instance);
+            return text_fail(error, "%s is the load balancer itself: choose another --switch",
+                             instances->url);
         }
-        check(uv_timer_init(&stacks->loop->uv, &stack->start_timer) == 0);
-        check(uv_timer_init(&stacks->loop->uv, &stack->check_timer) == 0);
-        stacks->count++;
+        check(uv_timer_init(&instances->loop->uv, &instance->start_timer) == 0);
+        check(uv_timer_init(&instances->loop->uv, &instance->check_timer) == 0);
+        instances->count++;
     }
     return true;
 }
 
-void stacks_start(struct stacks *stacks)
+void instances_start(struct instances *instances)
 {
-    if (stacks == NULL || stacks->stage != STACKS_IDLE)
+    if (instances == NULL || instances->stage != INSTANCES_IDLE)
         return;
-    stacks->stage = STACKS_STARTING;
-    stacks_update(stacks);
+    instances->stage = INSTANCES_STARTING;
+    instances_update(instances);
 }
 
-/* It blocks, so that no old copy can write into the data of after the reset. */
-void stacks_reset(struct stacks *stacks)
+/* It blocks, so that no old instance can write into the data of after the reset. */
+void instances_reset(struct instances *instances)
 {
-    if (stacks == NULL)
+    if (instances == NULL)
         return;
-    stacks->stage = STACKS_IDLE;
-    stacks->quiet = false;
-    switch_end_checks(stacks);
-    switch_log_deinit(&stacks->log);
-    operation_log_deinit(&stacks->operations);
-    buf_deinit(&stacks->name);
-    stacks_each(stack, stacks)
-        copy_kill(stack);
-    stacks_each(stack, stacks) {
-        copy_reap(stack, 0);
-        forgive(stack);
-        stack->off = stacks->settings->off >> stack_index(stack) & 1;
+    instances->stage = INSTANCES_IDLE;
+    instances->quiet = false;
+    balancer_end_checks(instances);
+    balancer_log_deinit(&instances->log);
+    operation_log_deinit(&instances->operations);
+    buf_deinit(&instances->name);
+    instances_each(instance, instances) instance_kill(instance);
+    instances_each(instance, instances)
+    {
+        instance_reap(instance, 0);
+        forgive(instance);
+        instance->off = instances->settings->off >> instance_index(instance) & 1;
     }
 }
 
 static void on_grace_over(uv_timer_t *timer)
 {
-    struct stacks *stacks = container_of(timer, struct stacks, stop_timer);
-    stacks_each(stack, stacks) {
+    struct instances *instances = container_of(timer, struct instances, stop_timer);
+    instances_each(instance, instances)
+    {
         char *text cleanup(text_release) =
             text_new("the service in %s did not end within %d s of SIGTERM, and is killed",
-                     stack->region->name, STOP_GRACE_MS / 1000);
-        if (stack->runs)
-            stack_tell(stack, text);
-        copy_kill(stack);
+                     instance->region->name, STOP_GRACE_MS / 1000);
+        if (instance->runs)
+            instance_tell(instance, text);
+        instance_kill(instance);
     }
 }
 
-void stacks_stop(struct stacks *stacks)
+void instances_stop(struct instances *instances)
 {
-    if (stacks == NULL)
+    if (instances == NULL)
         return;
-    bool again = stacks->stage == STACKS_STOPPING;
-    stacks->stage = STACKS_STOPPING;
-    switch_end_checks(stacks);
-    stacks_each(stack, stacks)
-        if (again || !stack->runs || stack->state != COPY_RUNNING)
-            copy_kill(stack);
-        else
-            program_supervisor_ask(&stack->supervisor);
-    uv_timer_start(&stacks->stop_timer, on_grace_over, STOP_GRACE_MS, 0);
-    cluster_end_waits(&stacks->waits, false);
+    bool again = instances->stage == INSTANCES_STOPPING;
+    instances->stage = INSTANCES_STOPPING;
+    balancer_end_checks(instances);
+    instances_each(instance,
+                   instances) if (again || !instance->runs || instance->state != INSTANCE_RUNNING)
+        instance_kill(instance);
+    else program_supervisor_ask(&instance->supervisor);
+    uv_timer_start(&instances->stop_timer, on_grace_over, STOP_GRACE_MS, 0);
+    cluster_end_waits(&instances->waits, false);
 }
 
-bool stacks_stopped(const struct stacks *stacks)
+bool instances_stopped(const struct instances *instances)
 {
-    for (uint32_t i = 0; stacks != NULL && i < stacks->count; i++)
-        if (stacks->at[i].runs)
+    for (uint32_t i = 0; instances != NULL && i < instances->count; i++)
+        if (instances->at[i].runs)
             return false;
     return true;
 }
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct stacks *stacks = handle->data;
-    if (--stacks->closing == 0)
-        free(stacks);
+    struct instances *instances = handle->data;
+    if (--instances->closing == 0)
+        free(instances);
 }
 
-static void close_handle(struct stacks *stacks, void *handle)
+static void close_handle(struct instances *instances, void *handle)
 {
-    stacks->closing++;
-    uv_handle_set_data(handle, stacks);
+    instances->closing++;
+    uv_handle_set_data(handle, instances);
     uv_close(handle, on_closed);
 }
 
-void stacks_close(struct stacks *stacks)
+void instances_close(struct instances *instances)
 {
-    if (stacks == NULL)
+    if (instances == NULL)
         return;
-    stacks_stop(stacks);
-    stacks_reset(stacks);
-    relay_close(stacks->relay);
-    stacks_each(stack, stacks) {
-        copy_deinit(stack);
-        close_handle(stacks, &stack->start_timer);
-        close_handle(stacks, &stack->check_timer);
+    instances_stop(instances);
+    instances_reset(instances);
+    relay_close(instances->relay);
+    instances_each(instance, instances)
+    {
+        instance_deinit(instance);
+        close_handle(instances, &instance->start_timer);
+        close_handle(instances, &instance->check_timer);
     }
-    text_list_deinit(&stacks->environment);
-    stacks->config.cluster->stacks = NULL;
-    close_handle(stacks, &stacks->child);
-    close_handle(stacks, &stacks->stop_timer);
-    close_handle(stacks, &stacks->routing_timer);
+    text_list_deinit(&instances->environment);
+    instances->config.cluster->instances = NULL;
+    close_handle(instances, &instances->child);
+    close_handle(instances, &instances->stop_timer);
+    close_handle(instances, &instances->routing_timer);
 }

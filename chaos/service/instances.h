@@ -2,11 +2,13 @@
 #ifndef SERVICE_INSTANCES_H
 #define SERVICE_INSTANCES_H
 
-/* The user's service, with a copy in each Region and the switch before them. A stack is one
- * Region's part: its copy, its health check and its routing control. A copy shares the fate of its
- * Region's process. Only the cluster's configuration names commands and addresses.
+/* The user's service, with an instance in each Region and the load balancer before them. An
+ * instance is one Region's part: its instance, its health check and its routing control. An
+ * instance shares the fate of its Region's process. Only the cluster's configuration names commands
+ * and addresses.
  *
- * Each function that takes `struct stacks` also takes NULL, which is a cluster without a service.
+ * Each function that takes `struct instances` also takes NULL, which is a cluster without a
+ * service.
  */
 
 #include "chaos/base/os/program_supervisor.h"
@@ -18,23 +20,23 @@
 
 struct exec_cluster;
 
-enum copy_state { COPY_DEAD, COPY_STARTING, COPY_RUNNING, COPY_PAUSED };
+enum instance_state { INSTANCE_DEAD, INSTANCE_STARTING, INSTANCE_RUNNING, INSTANCE_PAUSED };
 
-struct stack {
-    struct stacks *stacks;
+struct instance {
+    struct instances *instances;
     struct region_process *region;
-    /* What others want. Call stacks_update after a change. */
+    /* What others want. Call instances_update after a change. */
     bool killed, off;                 /* by a command, a call of ARC or the settings */
     uint32_t kill_faults, off_faults; /* that hold */
 
-    enum copy_state state;
+    enum instance_state state;
     uint64_t paused_ns, resumed_ns; /* of its last pause */
     char *failure;                  /* why it is dead although it should run; NULL: it is not */
     char address[ADDRESS_MAX], mark[64];
     struct relay_target target;
     uint64_t good, bad; /* requests of users */
 
-    /* copy.c */
+    /* instance.c */
     bool external, runs, has_answered;
     struct program_supervisor supervisor;
     struct network *network; /* NULL: it runs in ours */
@@ -46,9 +48,9 @@ struct stack {
     struct client *client;
     struct client_request *probe;
 
-    /* switch.c */
+    /* load_balancer.c */
     struct health_check {
-        struct stack *stack;
+        struct instance *instance;
         struct client_request *request; /* NULL: this checker waits for its turn */
     } checks[SERVICE_CHECKERS_MAX];
     uint32_t next_checker;
@@ -56,14 +58,14 @@ struct stack {
     bool failing; /* its last check, unless its state has changed since */
 };
 
-struct stacks_attempts {
+struct instances_attempts {
     struct attempts of_users; /* a 4xx counts as a failure here */
     bool beyond_503;          /* some request got anything but a 503 */
 };
 
-struct stacks_config {
+struct instances_config {
     struct cluster *cluster;
-    const struct exec_cluster *programs; /* the addresses for the copies' variables */
+    const struct exec_cluster *programs; /* the addresses for the instances' variables */
     const char *directory;               /* of their logs */
     /* `line` is for the user, and may have several lines. NULL: only a state has changed. */
     void (*changed)(void *context, const char *line);
@@ -71,55 +73,56 @@ struct stacks_config {
     struct network *networks; /* of a sandbox, by the index of the Region; may be NULL */
 };
 
-/* Opens the switch's port and sets cluster->stacks, if the cluster has a service. */
-bool stacks_open(const struct stacks_config *config, struct buf *error);
-/* Starts the copies. Once all of them answer, health checks and the log of users begin. */
-void stacks_start(struct stacks *stacks);
-/* Kills the copies, and returns to the state before stacks_start. */
-void stacks_reset(struct stacks *stacks);
-/* Asks the copies to end, and kills them five seconds later, or at a second call. */
-void stacks_stop(struct stacks *stacks);
-bool stacks_stopped(const struct stacks *stacks);
-void stacks_close(struct stacks *stacks);
+/* Opens the load balancer's port and sets cluster->instances, if the cluster has a service. */
+bool instances_open(const struct instances_config *config, struct buf *error);
+/* Starts the instances. Once all of them answer, health checks and the log of users begin. */
+void instances_start(struct instances *instances);
+/* Kills the instances, and returns to the state before instances_start. */
+void instances_reset(struct instances *instances);
+/* Asks the instances to end, and kills them five seconds later, or at a second call. */
+void instances_stop(struct instances *instances);
+bool instances_stopped(const struct instances *instances);
+void instances_close(struct instances *instances);
 
-/* Done when no copy is starting, possibly within this call. If it is not reached, stacks_failure
- * says why. `wanted` is not read. */
-void stacks_wait(struct stacks *stacks, struct cluster_wait *wait);
-const char *stacks_failure(const struct stacks *stacks);
-bool stacks_are_starting(const struct stacks *stacks);
+/* Done when no instance is starting, possibly within this call. If it is not reached,
+ * instances_failure says why. `wanted` is not read. */
+void instances_wait(struct instances *instances, struct cluster_wait *wait);
+const char *instances_failure(const struct instances *instances);
+bool instances_are_starting(const struct instances *instances);
 
-/* NULL: the Region has no copy. */
-struct stack *stacks_find(const struct region_process *region);
-/* Makes copies and routing what the Regions, commands and faults want. */
-void stacks_update(struct stacks *stacks);
+/* NULL: the Region has no instance. */
+struct instance *instances_find(const struct region_process *region);
+/* Makes instances and routing what the Regions, commands and faults want. */
+void instances_update(struct instances *instances);
 /* The old process has ended when this returns. */
-void stack_restart(struct stack *stack);
-/* Starts the copies that a command has killed, or that have failed. Routing controls stay. */
-void stacks_heal(struct stacks *stacks);
+void instance_restart(struct instance *instance);
+/* Starts the instances that a command has killed, or that have failed. Routing controls stay. */
+void instances_heal(struct instances *instances);
 /* Appends a sentence for what healing leaves in the Region. */
-void stacks_note_leftovers(const struct region_process *region, json_t *notes);
+void instances_note_leftovers(const struct region_process *region, json_t *notes);
 /* Sets the routing controls of these Regions together. Unless `unsafe`, one Region must stay on. */
-bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool unsafe,
-                         const char *command, struct buf *error);
+bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off, bool unsafe,
+                            const char *command, struct buf *error);
 /* While they are quiet, health checks only connect, and so cause no request to DynamoDB. */
-void stacks_set_quiet(struct stacks *stacks, bool quiet);
+void instances_set_quiet(struct instances *instances, bool quiet);
 
-/* "http://HOST:PORT" of the switch. */
-const char *stacks_url(const struct stacks *stacks);
+/* "http://HOST:PORT" of the load balancer. */
+const char *instances_url(const struct instances *instances);
 /* The member `service` of GET /v1/status, and one of its Regions. Each Region lists its
  * requests in the last `seconds`, unless that is 0. */
-json_t *stacks_describe(struct stacks *stacks, uint32_t seconds);
-json_t *stack_describe(const struct stack *stack);
-bool stacks_have_served(const struct stacks *stacks, uint64_t since_ns);
-struct stacks_attempts stacks_attempts(const struct stacks *stacks);
+json_t *instances_describe(struct instances *instances, uint32_t seconds);
+json_t *instance_describe(const struct instance *instance);
+bool instances_have_served(const struct instances *instances, uint64_t since_ns);
+struct instances_attempts instances_attempts(const struct instances *instances);
 /* Logs a failed request that the sender could not send, because too many were open. `line` is its
  * method and its path. */
-void stacks_turn_away(struct stacks *stacks, uint64_t user, struct bytes line);
+void instances_turn_away(struct instances *instances, uint64_t user, struct bytes line);
 /* Fills two empty logs with what has happened from since_ns on, and with the requests that wait. */
-void stacks_copy_logs(struct stacks *stacks, uint64_t since_ns, struct switch_log *log,
-                      struct operation_log *operations);
+void instances_copy_logs(struct instances *instances, uint64_t since_ns, struct balancer_log *log,
+                         struct operation_log *operations);
 
-/* The Region's routing control: "On" or "Off". NULL: it has no copy. The cluster has a service. */
-const char *stacks_control_state(const struct region_process *region);
+/* The Region's routing control: "On" or "Off". NULL: it has no instance. The cluster has a service.
+ */
+const char *instances_control_state(const struct region_process *region);
 
 #endif

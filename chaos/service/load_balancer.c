@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The switch: the one port of a service's users. It gives the model of routing.h its health checks
- * and routing controls, sends each request where the model says, and logs what came of it. */
+/* The load balancer: the one port of a service's users. It gives the model of routing.h its health
+ * checks and routing controls, sends each request where the model says, and logs what came of it.
+ */
 
 #include "chaos/base/text/mask.h"
 #include "chaos/base/text/text.h"
@@ -20,98 +21,102 @@ enum { USER_DIGITS_MAX = 9 };
 enum { PORT_OFFSET = 80 }; /* from the front door's */
 #define SILENCE_SLACK_NS UINT64_C(100000000)
 
-static uint64_t now_of(struct stacks *stacks)
+static uint64_t now_of(struct instances *instances)
 {
-    loop_update_time(stacks->loop);
-    return stacks->loop->mono_ns;
+    loop_update_time(instances->loop);
+    return instances->loop->mono_ns;
 }
 
-static uint64_t ms_until(struct stacks *stacks, uint64_t at_ns)
+static uint64_t ms_until(struct instances *instances, uint64_t at_ns)
 {
-    uint64_t now_ns = now_of(stacks);
-    return at_ns <= now_ns ? 0 : (at_ns - now_ns) / STACKS_MS_NS + 1;
+    uint64_t now_ns = now_of(instances);
+    return at_ns <= now_ns ? 0 : (at_ns - now_ns) / INSTANCES_MS_NS + 1;
 }
 
 /* ---- Changes ---- */
 
-void switch_note(struct stack *stack, enum switch_kind kind)
+void balancer_note(struct instance *instance, enum balancer_kind kind)
 {
-    uint64_t now_ns = now_of(stack->stacks);
-    switch_log_add(&stack->stacks->log, kind, stack_index(stack), now_ns);
+    uint64_t now_ns = now_of(instance->instances);
+    balancer_log_add(&instance->instances->log, kind, instance_index(instance), now_ns);
 }
 
-/* Each state has two kinds in the log, from SWITCH_HEALTHY on. */
-static void log_changes(struct stack *stack, bool at_start)
+/* Each state has two kinds in the log, from BALANCER_HEALTHY on. */
+static void log_changes(struct instance *instance, bool at_start)
 {
-    static const char *const texts[SWITCH_KIND_COUNT] = {[SWITCH_HEALTHY] = "is healthy again",
-                                                         [SWITCH_UNHEALTHY] = "is unhealthy",
-                                                         [SWITCH_ROUTED] = "begins to get users",
-                                                         [SWITCH_DRAINED] = "gets no new users",
-                                                         [SWITCH_UP] = "serves again",
-                                                         [SWITCH_DOWN] = "does not serve"};
-    struct stacks *stacks = stack->stacks;
-    uint8_t index = stack_index(stack), bit = (uint8_t)(1u << index);
-    const bool states[] = {stacks->routing.healthy & bit, stacks->routing.on & bit,
-                           routing_share(&stacks->routing, index) > 0,
-                           stack->state == COPY_RUNNING};
+    static const char *const texts[BALANCER_KIND_COUNT] = {[BALANCER_HEALTHY] = "is healthy again",
+                                                           [BALANCER_UNHEALTHY] = "is unhealthy",
+                                                           [BALANCER_ROUTED] =
+                                                               "begins to get users",
+                                                           [BALANCER_DRAINED] = "gets no new users",
+                                                           [BALANCER_UP] = "serves again",
+                                                           [BALANCER_DOWN] = "does not serve"};
+    struct instances *instances = instance->instances;
+    uint8_t index = instance_index(instance), bit = (uint8_t)(1u << index);
+    const bool states[] = {instances->routing.healthy & bit, instances->routing.on & bit,
+                           routing_share(&instances->routing, index) > 0,
+                           instance->state == INSTANCE_RUNNING};
     for (uint32_t i = 0; i < array_len(states); i++) {
-        enum switch_kind kind = SWITCH_HEALTHY + 2 * i + !states[i];
-        if (states[i] == ((stacks->logged[i] & bit) != 0) && !at_start)
+        enum balancer_kind kind = BALANCER_HEALTHY + 2 * i + !states[i];
+        if (states[i] == ((instances->logged[i] & bit) != 0) && !at_start)
             continue;
-        stacks->logged[i] = states[i] ? stacks->logged[i] | bit : stacks->logged[i] & (uint8_t)~bit;
-        switch_note(stack, kind);
+        instances->logged[i] =
+            states[i] ? instances->logged[i] | bit : instances->logged[i] & (uint8_t)~bit;
+        balancer_note(instance, kind);
         if (texts[kind] != NULL && !at_start)
-            events_add(stacks->config.cluster, "service", stack->region, NULL,
-                       "The service in %s %s.", stack->region->name, texts[kind]);
+            events_add(instances->config.cluster, "service", instance->region, NULL,
+                       "The service in %s %s.", instance->region->name, texts[kind]);
     }
 }
 
 static void on_routing_timer(uv_timer_t *timer)
 {
-    switch_update(container_of(timer, struct stacks, routing_timer));
+    balancer_update(container_of(timer, struct instances, routing_timer));
 }
 
-void switch_update(struct stacks *stacks)
+void balancer_update(struct instances *instances)
 {
     uint8_t on = 0;
-    stacks_each(stack, stacks)
-        on |= (uint8_t)((!stack->off && stack->off_faults == 0) << stack_index(stack));
-    routing_set_controls(&stacks->routing, on, now_of(stacks));
-    if (stacks->stage != STACKS_SERVING)
+    instances_each(instance, instances) on |=
+        (uint8_t)((!instance->off && instance->off_faults == 0) << instance_index(instance));
+    routing_set_controls(&instances->routing, on, now_of(instances));
+    if (instances->stage != INSTANCES_SERVING)
         return;
-    stacks_each(stack, stacks)
-        log_changes(stack, false);
-    if (stacks->routing.deadline_ns != UINT64_MAX)
-        uv_timer_start(&stacks->routing_timer, on_routing_timer,
-                       ms_until(stacks, stacks->routing.deadline_ns), 0);
+    instances_each(instance, instances) log_changes(instance, false);
+    if (instances->routing.deadline_ns != UINT64_MAX)
+        uv_timer_start(&instances->routing_timer, on_routing_timer,
+                       ms_until(instances, instances->routing.deadline_ns), 0);
 }
 
-const char *stacks_control_state(const struct region_process *region)
+const char *instances_control_state(const struct region_process *region)
 {
-    const struct stacks *stacks = region->cluster->stacks;
-    if (region->index >= stacks->count)
+    const struct instances *instances = region->cluster->instances;
+    if (region->index >= instances->count)
         return NULL;
-    return stacks->routing.on >> region->index & 1 ? "On" : "Off";
+    return instances->routing.on >> region->index & 1 ? "On" : "Off";
 }
 
-bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool unsafe,
-                         const char *command, struct buf *error)
+bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off, bool unsafe,
+                            const char *command, struct buf *error)
 {
-    stacks_each(stack, stacks)
-        if (on >> stack_index(stack) & 1 && stack->off_faults > 0)
-            return text_fail(error, "the fault route.off holds %s off: end that fault first",
-                             stack->region->name);
-    if (((stacks->routing.on | on) & ~off) == 0 && !unsafe)
+    instances_each(instance, instances) if (on >> instance_index(instance) & 1 &&
+                                            instance->off_faults >
+                                                0) return text_fail(error,
+                                                                    "the fault route.off holds %s "
+                                                                    "off: end that fault first",
+                                                                    instance->region->name);
+    if (((instances->routing.on | on) & ~off) == 0 && !unsafe)
         return text_fail(error, "the safety rule needs at least one routing control that is on");
-    stacks_each(stack, stacks) {
-        if (((stack->off ? on : off) >> stack_index(stack) & 1) == 0)
+    instances_each(instance, instances)
+    {
+        if (((instance->off ? on : off) >> instance_index(instance) & 1) == 0)
             continue;
-        stack->off = !stack->off;
-        events_add(stacks->config.cluster, "route", stack->region, command,
-                   "The routing control of %s is %s.", stack->region->name,
-                   stack->off ? "off" : "on");
+        instance->off = !instance->off;
+        events_add(instances->config.cluster, "route", instance->region, command,
+                   "The routing control of %s is %s.", instance->region->name,
+                   instance->off ? "off" : "on");
     }
-    switch_update(stacks);
+    balancer_update(instances);
     return true;
 }
 
@@ -119,88 +124,90 @@ bool stacks_set_controls(struct stacks *stacks, uint8_t on, uint8_t off, bool un
 
 static void note_check(struct health_check *check, bool passed)
 {
-    struct stack *stack = check->stack;
-    stack->failing = !passed && stack->state != COPY_STARTING;
-    switch_note(stack, passed ? SWITCH_CHECK_PASSED : SWITCH_CHECK_FAILED);
-    routing_note_check(&stack->stacks->routing, stack_index(stack),
-                       (uint32_t)(check - stack->checks), passed, now_of(stack->stacks));
-    switch_update(stack->stacks);
+    struct instance *instance = check->instance;
+    instance->failing = !passed && instance->state != INSTANCE_STARTING;
+    balancer_note(instance, passed ? BALANCER_CHECK_PASSED : BALANCER_CHECK_FAILED);
+    routing_note_check(&instance->instances->routing, instance_index(instance),
+                       (uint32_t)(check - instance->checks), passed, now_of(instance->instances));
+    balancer_update(instance->instances);
 }
 
-/* The port of a paused process still accepts, and a copy that the user runs still answers. */
+/* The port of a paused process still accepts, and an instance that the user runs still answers. */
 static void on_checked(void *context, const struct http_answer *answer)
 {
     struct health_check *check = context;
-    const struct stack *stack = check->stack;
+    const struct instance *instance = check->instance;
     check->request = NULL;
     note_check(check, answer->status >= 200 && answer->status < 400 &&
-                          stack->state != COPY_PAUSED && stack->state != COPY_DEAD);
+                          instance->state != INSTANCE_PAUSED && instance->state != INSTANCE_DEAD);
 }
 
 static void on_check_timer(uv_timer_t *timer);
 
 /* The checkers take turns, evenly spread over the interval. */
-static void schedule_check(struct stack *stack)
+static void schedule_check(struct instance *instance)
 {
-    const struct service_settings *settings = stack->stacks->settings;
-    stack->check_due_ns += settings->interval_ns / settings->checkers;
-    uv_timer_start(&stack->check_timer, on_check_timer,
-                   ms_until(stack->stacks, stack->check_due_ns), 0);
+    const struct service_settings *settings = instance->instances->settings;
+    instance->check_due_ns += settings->interval_ns / settings->checkers;
+    uv_timer_start(&instance->check_timer, on_check_timer,
+                   ms_until(instance->instances, instance->check_due_ns), 0);
 }
 
 static void on_check_timer(uv_timer_t *timer)
 {
-    struct stack *stack = container_of(timer, struct stack, check_timer);
-    struct stacks *stacks = stack->stacks;
-    const struct service_settings *settings = stacks->settings;
-    struct health_check *check = &stack->checks[stack->next_checker];
-    stack->next_checker = (stack->next_checker + 1) % (uint32_t)settings->checkers;
-    check->stack = stack;
+    struct instance *instance = container_of(timer, struct instance, check_timer);
+    struct instances *instances = instance->instances;
+    const struct service_settings *settings = instances->settings;
+    struct health_check *check = &instance->checks[instance->next_checker];
+    instance->next_checker = (instance->next_checker + 1) % (uint32_t)settings->checkers;
+    check->instance = instance;
     if (check->request != NULL) {
         client_cancel(steal(&check->request));
         note_check(check, false);
     }
-    if (stack->target.way == RELAY_OPEN)
-        check->request = copy_ask(stack, settings->timeout_ns, on_checked, check);
+    if (instance->target.way == RELAY_OPEN)
+        check->request = instance_ask(instance, settings->timeout_ns, on_checked, check);
     else
         note_check(check, false);
-    if (now_of(stacks) > stack->check_due_ns + settings->interval_ns / 10)
-        stack->check_due_ns = now_of(stacks); /* a late check gets its time */
-    schedule_check(stack);
+    if (now_of(instances) > instance->check_due_ns + settings->interval_ns / 10)
+        instance->check_due_ns = now_of(instances); /* a late check gets its time */
+    schedule_check(instance);
 }
 
-void switch_begin(struct stacks *stacks)
+void balancer_begin(struct instances *instances)
 {
-    stacks->began_ns = now_of(stacks);
-    routing_init(&stacks->routing, stacks->settings);
-    switch_log_deinit(&stacks->log);
-    operation_log_deinit(&stacks->operations);
-    stacks_each(stack, stacks) {
-        stack->good = stack->bad = 0;
-        log_changes(stack, true);
-        if (stack->failure != NULL)
-            switch_note(stack, SWITCH_CRASHED);
-        stack->check_due_ns = now_of(stacks);
-        schedule_check(stack);
+    instances->began_ns = now_of(instances);
+    routing_init(&instances->routing, instances->settings);
+    balancer_log_deinit(&instances->log);
+    operation_log_deinit(&instances->operations);
+    instances_each(instance, instances)
+    {
+        instance->good = instance->bad = 0;
+        log_changes(instance, true);
+        if (instance->failure != NULL)
+            balancer_note(instance, BALANCER_CRASHED);
+        instance->check_due_ns = now_of(instances);
+        schedule_check(instance);
     }
 }
 
-void switch_end_checks(struct stacks *stacks)
+void balancer_end_checks(struct instances *instances)
 {
-    stacks_each(stack, stacks) {
-        uv_timer_stop(&stack->check_timer);
+    instances_each(instance, instances)
+    {
+        uv_timer_stop(&instance->check_timer);
         for (uint32_t i = 0; i < SERVICE_CHECKERS_MAX; i++)
-            if (stack->checks[i].request != NULL)
-                client_cancel(steal(&stack->checks[i].request));
+            if (instance->checks[i].request != NULL)
+                client_cancel(steal(&instance->checks[i].request));
     }
 }
 
 /* ---- Users ---- */
 
 /* Returns the number of the request's name. The mask comes first, because naming cuts a path. */
-static uint16_t name_request(struct stacks *stacks, struct bytes head)
+static uint16_t name_request(struct instances *instances, struct bytes head)
 {
-    const struct mask *mask = stacks->config.cluster->mask;
+    const struct mask *mask = instances->config.cluster->mask;
     struct buf masked cleanup(buf_deinit) = {0};
     if (mask != NULL) {
         while (text_take_prefix(&head, "\r\n"))
@@ -210,31 +217,32 @@ static uint16_t name_request(struct stacks *stacks, struct bytes head)
                     &masked);
         head = buf_view(&masked);
     }
-    return naming_add_request(&stacks->operations.names, head, &stacks->name);
+    return naming_add_request(&instances->operations.names, head, &instances->name);
 }
 
 /* Returns the number of a redirect's path. */
-static uint16_t name_location(struct stacks *stacks, struct bytes url)
+static uint16_t name_location(struct instances *instances, struct bytes url)
 {
     struct buf masked cleanup(buf_deinit) = {0};
-    mask_append(stacks->config.cluster->mask, url, &masked);
-    return naming_add_location(&stacks->operations.locations, buf_view(&masked), &stacks->name);
+    mask_append(instances->config.cluster->mask, url, &masked);
+    return naming_add_location(&instances->operations.locations, buf_view(&masked),
+                               &instances->name);
 }
 
 /* A connection stays with its Region for one more request, as a client's pool does under DNS. But
  * a connection that names its users by a header may carry several, so each request is routed. */
 static void on_request(void *context, struct relay_request *request)
 {
-    struct stacks *stacks = context;
-    const struct service_settings *settings = stacks->settings;
-    struct cluster *cluster = stacks->config.cluster;
+    struct instances *instances = context;
+    const struct service_settings *settings = instances->settings;
+    struct cluster *cluster = instances->config.cluster;
     struct bytes user = BYTES_NONE, named = BYTES_NONE;
     if (settings->user_header != NULL)
         user = raw_head_find(request->head, settings->user_header);
     if (settings->policy == SERVICE_NEAREST)
         named = raw_head_find(request->head, HOME_HEADER);
     const struct region_process *own = named.len > 0 ? cluster_find(cluster, named) : NULL;
-    if (named.len > 0 && (own == NULL || stacks_find(own) == NULL)) {
+    if (named.len > 0 && (own == NULL || instances_find(own) == NULL)) {
         request->refusal = HOME_HEADER ": expected a Region that has an instance of the service";
         return;
     }
@@ -247,14 +255,15 @@ static void on_request(void *context, struct relay_request *request)
     if (is_named && !of_sender)
         who.number = XXH64(user.at, user.len, cluster->config->seed);
     else if (!is_named && request->first)
-        who.number = request->connection = routing_connect(&stacks->routing, who);
-    bool is_replaced = routing_note_request(&stacks->routing, who, stacks->loop->mono_ns);
-    struct stack *stack = stacks_find(&cluster->regions[routing_choose(&stacks->routing, who)]);
+        who.number = request->connection = routing_connect(&instances->routing, who);
+    bool is_replaced = routing_note_request(&instances->routing, who, instances->loop->mono_ns);
+    struct instance *instance =
+        instances_find(&cluster->regions[routing_choose(&instances->routing, who)]);
     if (request->target == NULL || is_named || request->note != home || is_replaced)
-        request->target = &stack->target;
-    request->last = request->target != &stack->target;
+        request->target = &instance->target;
+    request->last = request->target != &instance->target;
     request->note = of_sender ? SENDER_USER : is_named ? NAMED_USER : home;
-    request->tag = name_request(stacks, request->head);
+    request->tag = name_request(instances, request->head);
     const struct operation_id id = operation_id_parse(
         of_sender ? raw_head_find(request->head, REQUEST_OPERATION_HEADER) : BYTES_NONE);
     _Static_assert(sizeof(id) == sizeof(request->label), "the label holds an id");
@@ -270,7 +279,7 @@ static bool has_stalled(const struct relay_result *result, uint64_t now_ns)
     return !result->endless && now_ns >= due_ns + SILENCE_SLACK_NS;
 }
 
-static enum user_kind kind_of(const struct stack *stack, const struct relay_result *result,
+static enum user_kind kind_of(const struct instance *instance, const struct relay_result *result,
                               uint64_t now_ns)
 {
     bool left = result->end == RELAY_ABANDONED;
@@ -278,7 +287,7 @@ static enum user_kind kind_of(const struct stack *stack, const struct relay_resu
         return USER_REFUSED;
     if (result->status >= 500)
         return USER_FAILED;
-    if (result->end == RELAY_BROKEN || (left && stack->state != COPY_RUNNING) ||
+    if (result->end == RELAY_BROKEN || (left && instance->state != INSTANCE_RUNNING) ||
         (left && result->request->note == SENDER_USER)) /* it leaves only at its timeout */
         return USER_UNANSWERED;
     if (left && !result->endless && now_ns - result->heard_ns >= USER_PATIENCE_NS)
@@ -291,53 +300,54 @@ static enum user_kind kind_of(const struct stack *stack, const struct relay_resu
 }
 
 /* For how long the user has heard nothing. A stream of events may be silent by itself, so there
- * only a pause of the copy counts. */
-static uint64_t silence_ns(const struct stack *stack, const struct relay_result *result,
+ * only a pause of the instance counts. */
+static uint64_t silence_ns(const struct instance *instance, const struct relay_result *result,
                            uint64_t now_ns)
 {
     uint64_t from_ns = result->heard_ns;
-    if (result->endless && stack->state != COPY_PAUSED &&
-        stack->resumed_ns + SILENCE_SLACK_NS < now_ns)
+    if (result->endless && instance->state != INSTANCE_PAUSED &&
+        instance->resumed_ns + SILENCE_SLACK_NS < now_ns)
         return 0;
-    numbers_raise(&from_ns, result->endless ? stack->paused_ns : 0);
+    numbers_raise(&from_ns, result->endless ? instance->paused_ns : 0);
     return now_ns > from_ns ? now_ns - from_ns : 0;
 }
 
 /* The longest such time of an answer that has come. A stream that flows makes nobody wait. */
-static uint64_t wait_ns(const struct stack *stack, const struct relay_result *result)
+static uint64_t wait_ns(const struct instance *instance, const struct relay_result *result)
 {
     uint64_t ns = result->longest_wait_ns;
-    bool was_paused = result->began_ns < stack->resumed_ns && stack->paused_ns < stack->resumed_ns;
+    bool was_paused =
+        result->began_ns < instance->resumed_ns && instance->paused_ns < instance->resumed_ns;
     if (result->endless)
-        numbers_lower(&ns, was_paused ? stack->resumed_ns - stack->paused_ns : 0);
+        numbers_lower(&ns, was_paused ? instance->resumed_ns - instance->paused_ns : 0);
     numbers_raise(&ns, result->first_wait_ns);
     return ns;
 }
 
 /* Makes the unfinished operation of a request that has made its user wait for `ns`, until now. */
-static struct operation operation_of(const struct stack *stack, const struct relay_result *result,
-                                     uint64_t ns)
+static struct operation operation_of(const struct instance *instance,
+                                     const struct relay_result *result, uint64_t ns)
 {
-    const struct stacks *stacks = stack->stacks;
-    const uint64_t now_ns = stacks->loop->mono_ns;
+    const struct instances *instances = instance->instances;
+    const uint64_t now_ns = instances->loop->mono_ns;
     /* A request from before a reset has the number of a name that is gone. */
-    bool is_named = result->began_ns > stacks->began_ns;
+    bool is_named = result->began_ns > instances->began_ns;
     struct operation operation = operation_make(OPERATION_UNFINISHED, now_ns - ns, now_ns,
                                                 is_named ? result->request->tag : 0);
-    operation.region = stack_index(stack) & 15u;
+    operation.region = instance_index(instance) & 15u;
     return operation;
 }
 
-static void log_operation(const struct stack *stack, const struct relay_result *result,
+static void log_operation(const struct instance *instance, const struct relay_result *result,
                           enum user_kind kind, uint64_t ns)
 {
-    struct operation_log *log = &stack->stacks->operations;
-    struct operation operation = operation_of(stack, result, ns);
+    struct operation_log *log = &instance->instances->operations;
+    struct operation operation = operation_of(instance, result, ns);
     user_request_set_kind(log, kind, (uint16_t)result->status, &operation);
     if (kind == USER_CLIENT_ERROR && result->request->note == SENDER_USER)
         operation.outcome = OPERATION_FAILED;
     if (kind == USER_GOOD && result->location.len > 0)
-        operation.location = name_location(stack->stacks, result->location);
+        operation.location = name_location(instance->instances, result->location);
     struct operation_id id;
     memcpy(&id, result->request->label, sizeof(id));
     operation_log_roll(log, operation);
@@ -351,105 +361,108 @@ static bool has_failed(const struct relay_result *result)
 
 static void on_closed(void *context, const struct relay_result *result)
 {
-    struct stacks *stacks = context;
+    struct instances *instances = context;
     const struct relay_request *request = result->request;
     if (request->note < NAMED_USER && (has_failed(result) || request->last))
-        routing_note_disconnect(&stacks->routing,
+        routing_note_disconnect(&instances->routing,
                                 (struct routing_user){request->connection, (uint8_t)request->note});
 }
 
 /* A stream that breaks was good until it fell silent. */
 static void on_ended(void *context, const struct relay_result *result)
 {
-    struct stacks *stacks = context;
-    struct stack *stack =
-        result->target != NULL ? container_of(result->target, struct stack, target) : stacks->at;
-    uint64_t now_ns = stacks->loop->mono_ns;
-    enum user_kind kind = kind_of(stack, result, now_ns);
-    if (stacks->stage != STACKS_SERVING)
+    struct instances *instances = context;
+    struct instance *instance = result->target != NULL
+                                    ? container_of(result->target, struct instance, target)
+                                    : instances->at;
+    uint64_t now_ns = instances->loop->mono_ns;
+    enum user_kind kind = kind_of(instance, result, now_ns);
+    if (instances->stage != INSTANCES_SERVING)
         return;
     if (result->request->note < NAMED_USER && has_failed(result))
-        routing_note_failure(&stacks->routing, result->request->connection, now_ns);
-    attempts_add(&stacks->attempts.of_users, user_is_good(kind) && kind != USER_CLIENT_ERROR,
+        routing_note_failure(&instances->routing, result->request->connection, now_ns);
+    attempts_add(&instances->attempts.of_users, user_is_good(kind) && kind != USER_CLIENT_ERROR,
                  now_ns);
-    stacks->attempts.beyond_503 |= result->status != 503;
-    stack->good += user_is_good(kind);
-    stack->bad += !user_is_good(kind);
+    instances->attempts.beyond_503 |= result->status != 503;
+    instance->good += user_is_good(kind);
+    instance->bad += !user_is_good(kind);
     if (user_is_good(kind))
-        stacks->served_ns = now_ns;
+        instances->served_ns = now_ns;
     bool is_whole_wait =
         kind == USER_FAILED || result->sized || result->request->note == SENDER_USER;
-    uint64_t ns = user_is_good(kind) ? wait_ns(stack, result)
+    uint64_t ns = user_is_good(kind) ? wait_ns(instance, result)
                   : is_whole_wait    ? now_ns - result->began_ns
-                                     : silence_ns(stack, result, now_ns);
-    log_operation(stack, result, kind, ns);
+                                     : silence_ns(instance, result, now_ns);
+    log_operation(instance, result, kind, ns);
 }
 
-void stacks_turn_away(struct stacks *stacks, uint64_t user, struct bytes line)
+void instances_turn_away(struct instances *instances, uint64_t user, struct bytes line)
 {
     const uint8_t region =
-        routing_choose(&stacks->routing, (struct routing_user){user, ROUTING_NO_HOME});
-    const struct relay_request request = {.note = SENDER_USER, .tag = name_request(stacks, line)};
-    on_ended(stacks,
+        routing_choose(&instances->routing, (struct routing_user){user, ROUTING_NO_HOME});
+    const struct relay_request request = {.note = SENDER_USER,
+                                          .tag = name_request(instances, line)};
+    on_ended(instances,
              &(struct relay_result){
-                 &request, &stacks_find(&stacks->config.cluster->regions[region])->target,
-                 RELAY_FULL, .began_ns = stacks->loop->mono_ns, .heard_ns = stacks->loop->mono_ns});
+                 &request, &instances_find(&instances->config.cluster->regions[region])->target,
+                 RELAY_FULL, .began_ns = instances->loop->mono_ns,
+                 .heard_ns = instances->loop->mono_ns});
 }
 
 static void add_waiting(void *context, const struct relay_result *result)
 {
     struct operation_log *log = context;
-    const struct stack *stack = container_of(result->target, struct stack, target);
-    uint64_t now_ns = stack->stacks->loop->mono_ns;
-    uint64_t ns = silence_ns(stack, result, now_ns);
-    numbers_raise(&ns, wait_ns(stack, result));
-    (void)operation_log_add(log, operation_of(stack, result, ns));
+    const struct instance *instance = container_of(result->target, struct instance, target);
+    uint64_t now_ns = instance->instances->loop->mono_ns;
+    uint64_t ns = silence_ns(instance, result, now_ns);
+    numbers_raise(&ns, wait_ns(instance, result));
+    (void)operation_log_add(log, operation_of(instance, result, ns));
 }
 
-void stacks_copy_logs(struct stacks *stacks, uint64_t since_ns, struct switch_log *log,
-                      struct operation_log *operations)
+void instances_copy_logs(struct instances *instances, uint64_t since_ns, struct balancer_log *log,
+                         struct operation_log *operations)
 {
-    if (stacks == NULL)
+    if (instances == NULL)
         return;
-    loop_update_time(stacks->loop);
-    switch_log_copy(&stacks->log, since_ns, log);
-    operation_log_copy(&stacks->operations, since_ns, operations);
-    operations->source = OPERATIONS_OF_SWITCH;
-    operations->stopped_ns = stacks->loop->mono_ns;
-    relay_visit(stacks->relay, add_waiting, operations);
+    loop_update_time(instances->loop);
+    balancer_log_copy(&instances->log, since_ns, log);
+    operation_log_copy(&instances->operations, since_ns, operations);
+    operations->source = OPERATIONS_OF_BALANCER;
+    operations->stopped_ns = instances->loop->mono_ns;
+    relay_visit(instances->relay, add_waiting, operations);
     uint8_t healthy = 0;
-    stacks_each(stack, stacks)
-        healthy |= (uint8_t)(!stack->failing << stack_index(stack));
-    log->moving = routing_is_moving(&stacks->routing, healthy);
+    instances_each(instance, instances) healthy |=
+        (uint8_t)(!instance->failing << instance_index(instance));
+    log->moving = routing_is_moving(&instances->routing, healthy);
 }
 
-bool switch_open(struct stacks *stacks, struct buf *error)
+bool balancer_open(struct instances *instances, struct buf *error)
 {
-    const struct config *config = stacks->config.cluster->config;
-    struct address address = stacks->config.cluster->regions[0].address;
+    const struct config *config = instances->config.cluster->config;
+    struct address address = instances->config.cluster->regions[0].address;
     struct address_hold hold = ADDRESS_HOLD_NONE;
     char text[ADDRESS_MAX];
     bool any = config->port == 0 || config->port > UINT16_MAX - PORT_OFFSET;
     address.port = config->service.has_port ? config->service.port
                    : any                    ? 0
                                             : (uint16_t)(config->port + PORT_OFFSET);
-    routing_init(&stacks->routing, stacks->settings);
-    stacks->relay =
-        relay_new(stacks->loop, &(struct relay_handler){on_request, on_ended, on_closed, stacks});
+    routing_init(&instances->routing, instances->settings);
+    instances->relay = relay_new(
+        instances->loop, &(struct relay_handler){on_request, on_ended, on_closed, instances});
     int failed = address_hold_both(&address, &hold);
-    cluster_each(region, stacks->config.cluster)
+    cluster_each(region, instances->config.cluster)
         if (failed == 0 && region->address.port == address.port) { /* it does not listen yet */
             address_release(&hold);
             failed = UV_EADDRINUSE;
         }
     if (failed == 0 && hold.ipv6_fd >= 0)
-        (void)relay_listen(stacks->relay, hold.ipv6_fd);
+        (void)relay_listen(instances->relay, hold.ipv6_fd);
     if (failed == 0)
-        failed = relay_listen(stacks->relay, hold.fd);
+        failed = relay_listen(instances->relay, hold.fd);
     address_make_dialled(&address);
     address_print(&address, text);
-    snprintf(stacks->url, sizeof(stacks->url), "http://%s", text);
+    snprintf(instances->url, sizeof(instances->url), "http://%s", text);
     return failed == 0 ||
-           text_fail(error, "the switch can't listen on %s: %s; choose another --switch", text,
-                     strerror(-failed));
+           text_fail(error, "the load balancer can't listen on %s: %s; choose another --switch",
+                     text, strerror(-failed));
 }

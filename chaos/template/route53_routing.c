@@ -104,9 +104,9 @@ static void find_roles(struct choosing *choosing)
             choosing->roles[i] = ROLE_CHECK;
 }
 
-/* ---- What the switch does not model ---- */
+/* ---- What the load balancer does not model ---- */
 
-#define ENDPOINT_INSTEAD " is not modelled: the switch checks the instance instead"
+#define ENDPOINT_INSTEAD " is not modelled: the load balancer checks the instance instead"
 #define SEARCH_LEFT_OUT "string matching is not modelled: only the status counts"
 
 static const struct gap {
@@ -189,9 +189,10 @@ static void report_lone_primary(struct choosing *choosing)
             return;
     }
     if (primary != NULL)
-        report_gap(choosing, primary, 1, false,
-                   "the files have no secondary record, so the switch assumes one: make sure that "
-                   "it exists, or Route 53 never moves your users");
+        report_gap(
+            choosing, primary, 1, false,
+            "the files have no secondary record, so the load balancer assumes one: make sure that "
+            "it exists, or Route 53 never moves your users");
 }
 
 static void report_gaps(struct choosing *choosing)

@@ -4,8 +4,8 @@
 
 /* Turns the routes of the files into settings of the service, for `--routing template`. Only
  * records with failover or latency routing count, and the checks that they use. These must agree on
- * each setting that the user has not given. What the switch does not model is named, and is refused
- * if Route 53 would not move users where the switch does. */
+ * each setting that the user has not given. What the load balancer does not model is named, and is
+ * refused if Route 53 would not move users where the load balancer does. */
 
 #include "chaos/template/route53.h"
 

@@ -18,7 +18,7 @@ struct exec_cluster {
     const char *regions;                 /* with commas between them */
     const char *ca_file;                 /* may be NULL */
     const char *data;                    /* the cluster's directory; may be NULL */
-    const char *service;                 /* the URL of the switch; NULL: there is none */
+    const char *service;                 /* the URL of the load balancer; NULL: there is none */
     json_t *endpoints;                   /* HOST:PORT by the name of the Region; may be NULL */
     const struct network_entry *sandbox; /* may be NULL */
     const char *const *variables;        /* the user's, as NAME=VALUE up to a NULL; may be NULL */

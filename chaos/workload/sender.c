@@ -49,7 +49,7 @@ static void on_done(void *context, const struct http_answer *answer)
 {
     struct sender *sender = context;
     sender->open--;
-    sender->counts.late += !answer->sent && sender->running; /* the switch has not seen it */
+    sender->counts.late += !answer->sent && sender->running; /* the load balancer has not seen it */
 }
 
 /* Makes a UUID of version 4. Its last group is the request's number, so no id occurs twice. */
@@ -198,7 +198,7 @@ struct sender_counts sender_counts(const struct sender *sender)
 
 /* ---- Life ---- */
 
-/* An open request takes a descriptor here, two in the switch, and more at the front door. */
+/* An open request takes a descriptor here, two in the load balancer, and more at the front door. */
 static uint32_t find_open_max(const struct request_list *list)
 {
     uint64_t open_max = (uint64_t)getdtablesize() / 8;

@@ -2,11 +2,11 @@
 #ifndef WORKLOAD_SENDER_H
 #define WORKLOAD_SENDER_H
 
-/* Sends a workload's requests to the switch on a fixed schedule, whether or not earlier ones have
- * ended. The switch records their outcomes, as it does for any user.
+/* Sends a workload's requests to the load balancer on a fixed schedule, whether or not earlier ones
+ * have ended. The load balancer records their outcomes, as it does for any user.
  *
- * The sender shares the loop of the switch and the front door, and sends only a few requests in one
- * round. So if Tidemark is overloaded, its requests leave late. They do not queue up inside
+ * The sender shares the loop of the load balancer and the front door, and sends only a few requests
+ * in one round. So if Tidemark is overloaded, its requests leave late. They do not queue up inside
  * Tidemark, where their wait would count against the service. */
 
 #include "chaos/scenario/request_list.h"
@@ -23,7 +23,7 @@ struct sender;
 
 struct sender_config {
     struct loop *loop;
-    const char *address;                 /* HOST:PORT of the switch */
+    const char *address;                 /* HOST:PORT of the load balancer */
     const struct request_list *requests; /* outlives the sender */
     double rate;
     uint64_t timeout_ns, seed;

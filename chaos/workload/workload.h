@@ -32,7 +32,7 @@ struct workload_config {
     const char *control;             /* of the control API, for exec workloads */
     struct json_t *endpoints;        /* as in struct exec_cluster; outlives the workload */
     const char *data;                /* as in struct exec_cluster */
-    const char *service;             /* the URL of the switch; NULL: there is none */
+    const char *service;             /* the URL of the load balancer; NULL: there is none */
     const char *cluster_key; /* under --auth: for the requests of the workload itself; else NULL */
     const char *output;      /* EXEC: the file that takes what the program prints; NULL: ours
                                 (standard error) */
@@ -118,8 +118,9 @@ bool workload_exited(const struct workload *workload, int *ret_code);
  * a shell has said so of it by its exit code. */
 bool workload_never_began(const struct workload *workload);
 
-/* Finds the {url} that stands for the switch's address: it begins the word, or follows --option=.
- * Elsewhere it may be a part of a script, such as a format of Python's. NULL: there is none. */
+/* Finds the {url} that stands for the load balancer's address: it begins the word, or follows
+ * --option=. Elsewhere it may be a part of a script, such as a format of Python's. NULL: there is
+ * none. */
 const char *workload_find_url(const char *word);
 
 #endif

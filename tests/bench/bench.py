@@ -35,7 +35,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `narrowing-go` (search.py) does that for one Go package of 100 tests.
 `outages` (outages.py) times a drill of eight outages at once, beside the longest alone.
 `operations` (operations.py) times the judging of a million operations of users, and of ten million.
-`sender` (sender.py) sends 5,000 requests a second through the switch: Tidemark's own, and Vegeta's. It needs Go.
+`sender` (sender.py) sends 5,000 requests a second through the load balancer: Tidemark's own, and Vegeta's. It needs Go.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.

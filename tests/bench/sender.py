@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sends 5,000 requests a second through the switch: those of `workload.requests`, and Vegeta's as a program.
+"""Sends 5,000 requests a second through the load balancer: those of `workload.requests`, and Vegeta's as a program.
 
 The service is this process, and takes the kernel's time of each request's arrival. A request's lateness is its
 distance from the even schedule that no request is ahead of. The first second is left out, for the connects.

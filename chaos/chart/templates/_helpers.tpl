@@ -74,7 +74,7 @@ password with a / and a ?; and a parameter whose name is a secret's, or is perce
 {{- define "tidemark.config" -}}
 {{- $config := .Values.config | default dict | deepCopy -}}
 {{- $refusals := dict
-    "service" "the pod has neither your service nor a port for the switch"
+    "service" "the pod has neither your service nor a port for the load balancer"
     "health" "it needs config.service"
     "routing" "it needs config.service"
     "switch" "it needs config.service"

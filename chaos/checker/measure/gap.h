@@ -15,7 +15,8 @@ bool gap_affects(const struct gap *gap, enum scenario_metric metric);
 /* Widens a range of this measurement by all gaps that affect it, except those of other tables. */
 struct range gaps_widen_table(const struct gaps *gaps, const char *table,
                               enum scenario_metric metric, struct range range);
-/* Widens a service's failover time. The switch measures it, so it survives a gap in the journal. */
+/* Widens a service's failover time. The load balancer measures it, so it survives a gap in the
+ * journal. */
 struct range gaps_widen_service(const struct gaps *gaps, struct range failover);
 /* Widens a range in a run whose program has reported its operations. These show the users' times
  * from end to end, so most gaps in Tidemark's own view leave them intact. */

@@ -107,7 +107,7 @@ bool measure_may_hurt(const struct evidence_fault *fault);
 /* Whether the fault keeps its Region from answering clients. */
 bool measure_stops_region(const struct evidence_fault *fault);
 /* Finds the first instance that did not start, or ended by itself while its Region had no fault. */
-const struct switch_event *measure_find_instance_crash(const struct outcome *outcome);
+const struct balancer_event *measure_find_instance_crash(const struct outcome *outcome);
 /* Whether a replica was forced out of its global table. Nothing compares it with the others. */
 bool measure_has_forced_split(const struct outcome *outcome);
 /* Whether the gaps leave anything to say about waits. */
@@ -126,16 +126,16 @@ bool measure_waits_on_purpose(const struct outcome *outcome, const char *table);
 const struct failover_outage *measure_worst_outage(const struct outcome *outcome,
                                                    const char *table);
 
-/* measure_users.c, and its parts in measure_stacks.c and measure_hidden.c: they fill
+/* measure_users.c, and its parts in measure_instances.c and measure_hidden.c: they fill
  * outcome->users. */
 void measure_users(struct outcome *outcome);
-void measure_stacks(struct outcome *outcome);
+void measure_instances(struct outcome *outcome);
 void measure_hidden_errors(struct outcome *outcome);
 /* Whether one fault was on the Region for all of this time. */
 bool measure_is_faulty(const struct outcome *outcome, uint8_t region, uint64_t from_ns,
                        uint64_t to_ns);
-/* Returns the kind of one of the switch's requests. A user who left and has given up counts as
- * USER_UNANSWERED, so USER_LEFT means that the load has ended. */
+/* Returns the kind of one of the load balancer's requests. A user who left and has given up counts
+ * as USER_UNANSWERED, so USER_LEFT means that the load has ended. */
 enum user_kind measure_user_kind(const struct outcome *outcome, const struct operation *request);
 
 /* measure_operations.c */

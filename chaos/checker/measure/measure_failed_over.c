@@ -128,7 +128,7 @@ struct range measure_of_failed_over(const struct outcome *outcome,
                : range_unknown(RANGE_OUTAGE);
 }
 
-static bool is_under_fault(const struct evidence *evidence, const struct switch_event *event)
+static bool is_under_fault(const struct evidence *evidence, const struct balancer_event *event)
 {
     for (uint32_t i = 0; i < evidence->fault_count; i++) {
         const struct evidence_fault *fault = &evidence->faults[i];
@@ -139,12 +139,13 @@ static bool is_under_fault(const struct evidence *evidence, const struct switch_
     return false;
 }
 
-const struct switch_event *measure_find_instance_crash(const struct outcome *outcome)
+const struct balancer_event *measure_find_instance_crash(const struct outcome *outcome)
 {
     unsigned down = 0;
-    switch_log_each(event, &outcome->evidence->switch_log) {
-        switch_event_track(event, SWITCH_DOWN, &down);
-        if (event->kind == SWITCH_CRASHED &&
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
+        balancer_event_track(event, BALANCER_DOWN, &down);
+        if (event->kind == BALANCER_CRASHED &&
             (down >> event->region & 1 || !is_under_fault(outcome->evidence, event)))
             return event;
     }

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds the errors that a service hides from the switch, as by answering 200 with an error in the
- * body. These are its bad requests to DynamoDB that no retry made good. */
+/* Finds the errors that a service hides from the load balancer, as by answering 200 with an error
+ * in the body. These are its bad requests to DynamoDB that no retry made good. */
 
 #include "chaos/checker/measure/measure.h"
 #include "chaos/history/items.h"
@@ -49,11 +49,11 @@ static int by_subject(const void *a, const void *b)
 }
 
 /* Reads the log from event *next on up to this time, and keeps the set of Regions in a state. */
-static void track_until(const struct switch_log *log, uint64_t at_ns, enum switch_kind state,
+static void track_until(const struct balancer_log *log, uint64_t at_ns, enum balancer_kind state,
                         uint32_t *next, unsigned *set)
 {
     for (; *next < log->count && log->events[*next].at_ns < at_ns; ++*next)
-        switch_event_track(&log->events[*next], state, set);
+        balancer_event_track(&log->events[*next], state, set);
 }
 
 /* Lists the failed lookups and connects, and returns their number. They name no item, so a write
@@ -68,7 +68,7 @@ static uint32_t list_connects(const struct outcome *outcome, uint64_t patience_n
     unsigned drained = 0;
     for (uint32_t i = 0, event = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
-        track_until(&outcome->evidence->switch_log, op->return_ns, SWITCH_DRAINED, &event,
+        track_until(&outcome->evidence->balancer_log, op->return_ns, BALANCER_DRAINED, &event,
                     &drained);
         if (failover_counts(op) && history_is_good(op) && drained >> op->region & 1 &&
             (failover_is_write(op) || outcome->evidence->tally.promised == 0))
@@ -114,23 +114,23 @@ static uint32_t list_failures(const struct outcome *outcome, struct attempt *all
 
 /* ---- Spans ---- */
 
-/* Finds the next time in which the switch sent users to the Region, from event *next on. Either end
- * is UINT64_MAX if it has not come. */
-static struct user_span next_turn(const struct switch_log *log, uint8_t region, uint32_t *next)
+/* Finds the next time in which the load balancer sent users to the Region, from event *next on.
+ * Either end is UINT64_MAX if it has not come. */
+static struct user_span next_turn(const struct balancer_log *log, uint8_t region, uint32_t *next)
 {
     struct user_span turn = {UINT64_MAX, UINT64_MAX};
     for (; *next < log->count && turn.to_ns == UINT64_MAX; ++*next) {
-        const struct switch_event *event = &log->events[*next];
-        if (event->region == region && event->kind == SWITCH_ROUTED)
+        const struct balancer_event *event = &log->events[*next];
+        if (event->region == region && event->kind == BALANCER_ROUTED)
             numbers_lower(&turn.from_ns, event->at_ns);
-        else if (event->region == region && event->kind == SWITCH_DRAINED)
+        else if (event->region == region && event->kind == BALANCER_DRAINED)
             turn.to_ns = event->at_ns;
     }
     return turn;
 }
 
-/* Whether the switch has seen the span's errors: the Region's users had errors, and got no good
- * response well before the first or after the last of them. */
+/* Whether the load balancer has seen the span's errors: the Region's users had errors, and got no
+ * good response well before the first or after the last of them. */
 static bool was_shown(const struct outcome *outcome, const struct user_hidden *found)
 {
     const struct operation_log *log = evidence_requests(outcome->evidence);
@@ -215,7 +215,7 @@ static void find_spans(struct outcome *outcome, uint8_t region, const struct att
     for (uint32_t i = 0, event = 0; i < count; i++) {
         const struct history_op *op = failures[i].op;
         while (op->invoke_ns >= turn.to_ns && turn.to_ns != UINT64_MAX)
-            turn = next_turn(&outcome->evidence->switch_log, region, &event);
+            turn = next_turn(&outcome->evidence->balancer_log, region, &event);
         if (op->region != region || op->invoke_ns < turn.from_ns)
             continue;
         if (found.count == 0 || found.span.from_ns < turn.from_ns ||
@@ -245,7 +245,7 @@ static void count_foreign(struct outcome *outcome, const struct attempt *failure
     unsigned down = 0;
     for (uint32_t i = 0, event = 0; i < count; i++) {
         const struct history_op *op = failures[i].op;
-        track_until(&outcome->evidence->switch_log, op->invoke_ns, SWITCH_DOWN, &event, &down);
+        track_until(&outcome->evidence->balancer_log, op->invoke_ns, BALANCER_DOWN, &event, &down);
         if (op->probe || !(down >> op->region & 1))
             continue;
         outcome->users.foreign_failures++;

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lays the service's requests to DynamoDB beside the switch's log. That shows when a table took
- * writes in two Regions, and when a health check passed although the table failed. */
+/* Lays the service's requests to DynamoDB beside the load balancer's log. That shows when a table
+ * took writes in two Regions, and when a health check passed although the table failed. */
 
 #include "chaos/checker/measure/measure.h"
 #include "chaos/history/items.h"
@@ -43,12 +43,12 @@ struct moments {
 };
 
 static struct moments list_events(const struct outcome *outcome, uint8_t region,
-                                  enum switch_kind kind)
+                                  enum balancer_kind kind)
 {
     struct moments moments = {0};
-    switch_log_each(event, &outcome->evidence->switch_log)
-        if (event->region == region && event->kind == kind)
-            *array_add(moments.at, moments.count, moments.cap) = event->at_ns;
+    balancer_log_each(event, &outcome->evidence->balancer_log) if (event->region == region &&
+                                                                   event->kind == kind) *
+        array_add(moments.at, moments.count, moments.cap) = event->at_ns;
     return moments;
 }
 
@@ -81,18 +81,19 @@ static uint64_t last_before(const struct moments *moments, uint64_t at_ns)
 
 /* ---- Two Regions take writes ---- */
 
-/* The changes that sent users back to the Region while it served none. The switch may have counted
- * it as routed until then, for stragglers or resolvers that the load does not have. */
+/* The changes that sent users back to the Region while it served none. The load balancer may have
+ * counted it as routed until then, for stragglers or resolvers that the load does not have. */
 static struct moments list_returns(const struct outcome *outcome, uint8_t region)
 {
     struct moments returns = {0}, served = list_requests(outcome, region, UINT32_MAX);
     bool repelled = false;
-    switch_log_each(event, &outcome->evidence->switch_log) {
-        if (event->kind < SWITCH_HEALTHY || event->kind > SWITCH_OFF)
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
+        if (event->kind < BALANCER_HEALTHY || event->kind > BALANCER_OFF)
             continue;
         const uint64_t served_ns = last_before(&served, event->at_ns);
         bool attracts = (event->region == region) ==
-                        (event->kind == SWITCH_ON || event->kind == SWITCH_HEALTHY);
+                        (event->kind == BALANCER_ON || event->kind == BALANCER_HEALTHY);
         if (attracts && repelled && event->at_ns > served_ns + PAUSE_NS)
             *array_add(returns.at, returns.count, returns.cap) = event->at_ns;
         repelled |= !attracts && served_ns > 0;
@@ -121,10 +122,10 @@ static bool keeps_pace(const struct uses *writes, uint32_t i)
 static void add_turns(const struct outcome *outcome, uint8_t region, struct uses *turns)
 {
     struct uses writes = {0};
-    struct moments routed = list_events(outcome, region, SWITCH_ROUTED);
-    struct moments drained = list_events(outcome, region, SWITCH_DRAINED);
+    struct moments routed = list_events(outcome, region, BALANCER_ROUTED);
+    struct moments drained = list_events(outcome, region, BALANCER_DRAINED);
     struct moments returns = list_returns(outcome, region);
-    struct moments stopped = list_events(outcome, region, SWITCH_DOWN);
+    struct moments stopped = list_events(outcome, region, BALANCER_DOWN);
     struct moments failed = list_requests(outcome, region, 1 << USER_FAILED | 1 << USER_UNANSWERED);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
@@ -211,25 +212,26 @@ static void find_moves(struct outcome *outcome)
     const uint64_t first_ns = requests->count > 0 ? requests->rows[0].end_ns : UINT64_MAX;
     uint64_t move_ns = 0, change_ns = 0, known = 0;
     bool untried = false;
-    switch_log_each(event, &evidence->switch_log) {
-        if (event->kind == SWITCH_ROUTED || event->kind == SWITCH_DRAINED) {
+    balancer_log_each(event, &evidence->balancer_log)
+    {
+        if (event->kind == BALANCER_ROUTED || event->kind == BALANCER_DRAINED) {
             /* A log begins with the state of each Region. */
             if (event->at_ns > first_ns ||
                 (known >> event->region & 1 && event->at_ns >= evidence->began_ns))
                 move_ns = event->at_ns;
             known |= UINT64_C(1) << event->region;
         }
-        if (event->kind >= SWITCH_HEALTHY && event->kind <= SWITCH_ROUTED)
+        if (event->kind >= BALANCER_HEALTHY && event->kind <= BALANCER_ROUTED)
             change_ns = event->at_ns;
-        if (event->kind == SWITCH_DRAINED)
+        if (event->kind == BALANCER_DRAINED)
             untried |= was_idle(requests, (struct user_span){change_ns, event->at_ns});
     }
     users->moved =
         move_ns > 0 && __builtin_popcountll(operation_log_regions(requests, 0, UINT64_MAX)) > 1;
     if (untried || (move_ns > 0 && move_ns <= first_ns))
         users->move_doubt = MOVE_UNTRIED;
-    else if (requests->count > 0 &&
-             (evidence->switch_log.moving || move_ns > requests->rows[requests->count - 1].end_ns))
+    else if (requests->count > 0 && (evidence->balancer_log.moving ||
+                                     move_ns > requests->rows[requests->count - 1].end_ns))
         users->move_doubt = MOVE_UNENDED;
 }
 
@@ -241,7 +243,7 @@ struct range measure_of_both_wrote(const struct outcome *outcome)
                             : users->move_doubt == MOVE_UNTRIED ? RANGE_MOVE_UNTRIED
                                                                 : RANGE_MOVE_UNENDED;
     bool whole = users->move_doubt == MOVE_SURE &&
-                 outcome->evidence->switch_log.forgotten_ns == 0 &&
+                 outcome->evidence->balancer_log.forgotten_ns == 0 &&
                  evidence_requests(outcome->evidence)->forgotten_ns == 0;
     return measure_any_write(outcome) ? range_between(ns, whole ? ns : INFINITY, why)
                                       : range_unknown(RANGE_NOTHING_TO_MEASURE);
@@ -255,8 +257,8 @@ static struct user_green find_green(const struct outcome *outcome, uint8_t regio
 {
     struct user_green longest = {0};
     struct uses all = {0};
-    struct moments passed = list_events(outcome, region, SWITCH_CHECK_PASSED);
-    struct moments failed = list_events(outcome, region, SWITCH_CHECK_FAILED);
+    struct moments passed = list_events(outcome, region, BALANCER_CHECK_PASSED);
+    struct moments failed = list_events(outcome, region, BALANCER_CHECK_FAILED);
     for (uint32_t i = 0; i < outcome->history.count; i++) {
         const struct history_op *op = &outcome->history.ops[i];
         if (op->region == region && history_is_request(op) &&
@@ -292,7 +294,7 @@ static struct user_green find_green(const struct outcome *outcome, uint8_t regio
     return longest;
 }
 
-void measure_stacks(struct outcome *outcome)
+void measure_instances(struct outcome *outcome)
 {
     find_overlaps(outcome);
     find_moves(outcome);

@@ -9,9 +9,9 @@
 
 #define CLOSE_NS UINT64_C(1000000000) /* bounds that are no further apart read as one figure */
 
-static bool is_of_switch(const struct outcome *outcome)
+static bool is_of_balancer(const struct outcome *outcome)
 {
-    return outcome->evidence->operations.source == OPERATIONS_OF_SWITCH;
+    return outcome->evidence->operations.source == OPERATIONS_OF_BALANCER;
 }
 
 /* ---- Disturbances ---- */
@@ -44,9 +44,10 @@ static void add_faults(const struct outcome *outcome, uint64_t first_ns, struct 
 static void add_routing(const struct outcome *outcome, struct disturbance *all, uint32_t *count)
 {
     uint64_t known = 0;
-    switch_log_each(event, &outcome->evidence->switch_log) {
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
         const uint64_t bit = UINT64_C(1) << event->region;
-        if (event->kind != SWITCH_ON && event->kind != SWITCH_OFF)
+        if (event->kind != BALANCER_ON && event->kind != BALANCER_OFF)
             continue;
         if (known & bit)
             all[(*count)++] =
@@ -55,15 +56,15 @@ static void add_routing(const struct outcome *outcome, struct disturbance *all, 
     }
 }
 
-static void find_move(const struct switch_log *log, struct disturbance *outage)
+static void find_move(const struct balancer_log *log, struct disturbance *outage)
 {
     uint64_t returned = 0;
-    for (uint32_t i = switch_log_find(log, outage->from_ns + 1);
+    for (uint32_t i = balancer_log_find(log, outage->from_ns + 1);
          i < log->count && log->events[i].at_ns < outage->to_ns; i++) {
-        const struct switch_event *event = &log->events[i];
+        const struct balancer_event *event = &log->events[i];
         const uint64_t bit = UINT64_C(1) << event->region;
-        returned |= event->kind == SWITCH_ROUTED ? bit : 0;
-        if (event->kind == SWITCH_DRAINED && (outage->regions & bit) != 0) {
+        returned |= event->kind == BALANCER_ROUTED ? bit : 0;
+        if (event->kind == BALANCER_DRAINED && (outage->regions & bit) != 0) {
             outage->moved_regions |= bit;
             outage->moved_ns = event->at_ns;
         }
@@ -76,16 +77,16 @@ static void list_disturbances(struct outcome *outcome, uint64_t first_ns)
     struct operation_figures *found = &outcome->operations;
     struct disturbance *all = arena_calloc(&outcome->arena,
                                            (size_t)outcome->evidence->fault_count +
-                                               outcome->evidence->switch_log.count + 1,
+                                               outcome->evidence->balancer_log.count + 1,
                                            sizeof(*all));
     uint32_t count = 0;
     add_faults(outcome, first_ns, all, &count);
     add_routing(outcome, all, &count);
     found->disturbances = all;
     found->disturbance_count = recovery_join_disturbances(all, count);
-    for (uint32_t i = 0; i < found->disturbance_count && is_of_switch(outcome); i++)
+    for (uint32_t i = 0; i < found->disturbance_count && is_of_balancer(outcome); i++)
         if (all[i].kind == DISTURBANCE_STOP)
-            find_move(&outcome->evidence->switch_log, &all[i]);
+            find_move(&outcome->evidence->balancer_log, &all[i]);
 }
 
 /* ---- Operations ---- */
@@ -220,7 +221,7 @@ static bool has_test_ended_wait(const struct outcome *outcome)
         const struct disturbance *each = &found->disturbances[i];
         if (each->kind == DISTURBANCE_STOP && each->to_ns != RECOVERY_NEVER &&
             each->troubled_ns != 0)
-            return outcome->evidence->unscripted && !is_of_switch(outcome);
+            return outcome->evidence->unscripted && !is_of_balancer(outcome);
     }
     return false;
 }
@@ -237,7 +238,7 @@ void measure_operations(struct outcome *outcome)
     operations_each(row, log)
         numbers_lower(&first_ns, row->start_ns);
     list_disturbances(outcome,
-                      is_of_switch(outcome) ? first_ns : find_first_use(outcome, first_ns));
+                      is_of_balancer(outcome) ? first_ns : find_first_use(outcome, first_ns));
     naming_choose(log, find_calm_end(found, first_ns), &outcome->arena, &found->naming);
     struct operation *rows cleanup(array_free) = copy_rows(outcome);
     struct recovery_history history = {rows,
@@ -245,7 +246,7 @@ void measure_operations(struct outcome *outcome)
                                        found->disturbances,
                                        found->disturbance_count,
                                        find_threshold(&outcome->scenario->expect),
-                                       .may_stall = !is_of_switch(outcome)};
+                                       .may_stall = !is_of_balancer(outcome)};
     recovery_sort(&history);
     recovery_measure(&history, false, &found->figures);
     found->spread_ns = found->figures.spread_ns;
@@ -256,7 +257,7 @@ void measure_operations(struct outcome *outcome)
     if (measure_find_unrecovered(outcome) != NULL)
         recovery_measure(&history, true, &found->figures);
     found->began_earlier = has_begun_earlier(outcome);
-    if (!is_of_switch(outcome))
+    if (!is_of_balancer(outcome))
         found->contradicted = count_contradicted(outcome);
 }
 
@@ -286,7 +287,7 @@ static struct failover_outage judge_outage(const struct outcome *outcome,
     const struct user_hidden *hidden = &outcome->users.hidden;
     struct failover_outage judged = {outage->from_ns, outage->to_ns, FAILOVER_MOVED,
                                      .region = (uint8_t)__builtin_ctzll(outage->regions)};
-    bool hides = is_of_switch(outcome) && hidden->count > 0 &&
+    bool hides = is_of_balancer(outcome) && hidden->count > 0 &&
                  hidden->span.from_ns < outage->to_ns &&
                  (hidden->open || !failover_is_pause(hidden->span.to_ns, outage->to_ns));
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
@@ -298,7 +299,8 @@ static struct failover_outage judge_outage(const struct outcome *outcome,
     return judged;
 }
 
-/* A service may hide its errors from the switch, so a table that did not move still counts. */
+/* A service may hide its errors from the load balancer, so a table that did not move still counts.
+ */
 void measure_operations_outages(struct outcome *outcome)
 {
     struct operation_figures *found = &outcome->operations;
@@ -320,7 +322,7 @@ void measure_operations_outages(struct outcome *outcome)
         if (table.conduct > FAILOVER_IDLE) /* a table that was only idle has hidden no error */
             measure_keep_worst(&found->stayed, table);
     }
-    if (is_of_switch(outcome) && outcome->worst_outage.conduct != FAILOVER_USERS_STAYED)
+    if (is_of_balancer(outcome) && outcome->worst_outage.conduct != FAILOVER_USERS_STAYED)
         measure_keep_worst(&outcome->worst_outage, found->stayed);
 }
 
@@ -363,7 +365,7 @@ struct range measure_of_failover(const struct outcome *outcome)
     const double hidden_ns = hidden->open ? INFINITY : (double)user_span_ns(hidden->span);
     if (is_open(&outcome->operations) || isinf(most))
         return range_without_end(figures, figures->least_ns);
-    if (is_of_switch(outcome) && hidden_ns > most)
+    if (is_of_balancer(outcome) && hidden_ns > most)
         return range_between(least, hidden_ns, RANGE_ERRORS_HIDDEN);
     return range_between(least, most, most - least <= CLOSE_NS ? RANGE_CLOSE : RANGE_OPERATIONS);
 }

@@ -126,8 +126,8 @@ static struct error_figures count_errors(const struct outcome *outcome)
     return errors;
 }
 
-/* A copy of the user's service that is dead or paused sends no request that could fail. So the
- * front door cannot time its outages, and the switch does. */
+/* An instance of the user's service that is dead or paused sends no request that could fail. So the
+ * front door cannot time its outages, and the load balancer does. */
 void measure_service(struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;

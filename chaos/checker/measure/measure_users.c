@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Counts the requests of a service's users, and finds in the switch's log what it did about their
- * errors. measure_operations.c has their failover time. */
+/* Counts the requests of a service's users, and finds in the load balancer's log what it did about
+ * their errors. measure_operations.c has their failover time. */
 
 #include "chaos/checker/measure/measure.h"
 #include "chaos/history/items.h"
@@ -22,7 +22,8 @@ bool measure_is_faulty(const struct outcome *outcome, uint8_t region, uint64_t f
 }
 
 /* A load generator that ends drops its open requests, and these are no errors. A user who gives up
- * looks the same to the switch. But then the load goes on, or a fault has made the user wait. */
+ * looks the same to the load balancer. But then the load goes on, or a fault has made the user
+ * wait. */
 static bool has_given_up(const struct outcome *outcome, const struct operation *left)
 {
     const struct operation_log *log = evidence_requests(outcome->evidence);
@@ -61,7 +62,7 @@ static void count_requests(struct outcome *outcome)
 
 /* ---- Why the errors began and ended ---- */
 
-/* Finds the switch's errors among the longest failures of the operations. */
+/* Finds the load balancer's errors among the longest failures of the operations. */
 static void find_period(const struct outcome *outcome, struct user_figures *users)
 {
     const struct recovery_figures *figures = &outcome->operations.figures;
@@ -85,15 +86,16 @@ static bool had_nowhere(const struct outcome *outcome, struct user_span span)
     const uint8_t regions = outcome->scenario->service.regions;
     unsigned sick = 0, off = 0;
     uint64_t since_ns = span.from_ns;
-    switch_log_each(event, &outcome->evidence->switch_log) {
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
         if (event->at_ns > span.to_ns)
             break;
         if ((regions & ~sick & ~off) != 0)
             numbers_raise(&since_ns, event->at_ns);
         else if (event->at_ns > since_ns + ONE_CHANGE_NS)
             return true;
-        switch_event_track(event, SWITCH_UNHEALTHY, &sick);
-        switch_event_track(event, SWITCH_OFF, &off);
+        balancer_event_track(event, BALANCER_UNHEALTHY, &sick);
+        balancer_event_track(event, BALANCER_OFF, &off);
     }
     return (regions & ~sick & ~off) == 0 && span.to_ns > since_ns + ONE_CHANGE_NS;
 }
@@ -116,29 +118,31 @@ static void explain(const struct outcome *outcome, struct user_period *period)
     const uint64_t served_ns = find_served_ns(outcome, period);
     bool healthy = true, on = true, served = false, drained = false;
     period->stayed_healthy = true;
-    switch_log_each(event, &outcome->evidence->switch_log) {
-        const enum switch_kind kind = event->kind;
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
+        const enum balancer_kind kind = event->kind;
         bool before = event->at_ns <= period->span.from_ns;
         bool after = event->at_ns > period->span.to_ns;
         served |= !drained && served_ns < event->at_ns;
         if (event->region != period->region || (after && (drained || served)))
             continue;
-        bool gives_up = kind == SWITCH_OFF || (kind == SWITCH_UNHEALTHY && by_health);
-        /* If the switch took the Region back meanwhile, the later reaction moved the users. */
+        bool gives_up = kind == BALANCER_OFF || (kind == BALANCER_UNHEALTHY && by_health);
+        /* If the load balancer took the Region back meanwhile, the later reaction moved the users.
+         */
         if (gives_up && on && (healthy || !by_health) && !before && !after) {
             period->reaction = event->kind;
             period->reaction_ns = event->at_ns;
         }
-        healthy = kind == SWITCH_HEALTHY || (healthy && kind != SWITCH_UNHEALTHY);
-        on = kind == SWITCH_ON || (on && kind != SWITCH_OFF);
-        drained = kind == SWITCH_DRAINED || (drained && kind != SWITCH_ROUTED);
+        healthy = kind == BALANCER_HEALTHY || (healthy && kind != BALANCER_UNHEALTHY);
+        on = kind == BALANCER_ON || (on && kind != BALANCER_OFF);
+        drained = kind == BALANCER_DRAINED || (drained && kind != BALANCER_ROUTED);
         if (!after)
             period->stayed_healthy = healthy && on && (before || period->stayed_healthy);
         if (before)
             period->given_up = !on || (!healthy && by_health);
         else if (period->reaction_ns != 0)
             period->given_up = false;
-        served |= !before && !drained && (kind == SWITCH_UP || kind == SWITCH_HEALTHY);
+        served |= !before && !drained && (kind == BALANCER_UP || kind == BALANCER_HEALTHY);
     }
     period->nowhere = had_nowhere(outcome, period->span);
     period->moved =
@@ -152,6 +156,6 @@ void measure_users(struct outcome *outcome)
     count_requests(outcome);
     find_period(outcome, &outcome->users);
     explain(outcome, &outcome->users.longest);
-    measure_stacks(outcome);
+    measure_instances(outcome);
     measure_hidden_errors(outcome);
 }

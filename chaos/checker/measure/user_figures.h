@@ -3,8 +3,8 @@
 #define CHECKER_MEASURE_USER_FIGURES_H
 
 /* What the users of a service met, and when several Regions took their writes. measure_users.c
- * works it out from the switch's requests and events and the history, and measure_operations.c from
- * the operations.
+ * works it out from the load balancer's requests and events and the history, and
+ * measure_operations.c from the operations.
  */
 
 #include "chaos/checker/recovery/failover.h"
@@ -32,12 +32,12 @@ struct user_period {
     struct user_span span;
     uint64_t regions; /* bits: those with bad requests */
     uint8_t region;   /* of the first */
-    /* SWITCH_UNHEALTHY or SWITCH_OFF, if the switch gave that Region up meanwhile. */
+    /* BALANCER_UNHEALTHY or BALANCER_OFF, if the load balancer gave that Region up meanwhile. */
     uint8_t reaction;
     uint64_t reaction_ns; /* 0: it did not */
     bool moved;           /* the errors ended because all users had left that Region */
     bool nowhere;         /* for a part of it, no Region was both healthy and on */
-    bool given_up;        /* by the switch, before the period began */
+    bool given_up;        /* by the load balancer, before the period began */
     bool stayed_healthy;  /* all the time */
 };
 
@@ -60,7 +60,7 @@ struct user_hidden {
     uint32_t count; /* 0: there is none, or the users' own errors cover it */
     uint8_t region;
     bool open;           /* its end was not seen */
-    uint64_t drained_ns; /* when the switch next took all users away; or UINT64_MAX */
+    uint64_t drained_ns; /* when the load balancer next took all users away; or UINT64_MAX */
     uint64_t calm_ns;    /* the longest time between two of its requests */
 };
 

@@ -28,7 +28,8 @@ struct disturbance {
     uint64_t regions;        /* bits */
     enum disturbance_kind kind;
     uint32_t fault; /* the caller's number */
-    /* By this time, the switch had moved all users out of these Regions, once and for good. */
+    /* By this time, the load balancer had moved all users out of these Regions, once and for good.
+     */
     uint64_t moved_ns, moved_regions;
 
     /* recovery_measure sets these. */

@@ -51,7 +51,7 @@ struct config_service {
     struct arena arena;
     bool is_quiet; /* config_read_service does not name the sources of the routing */
     bool has_port;
-    uint16_t port; /* of the switch */
+    uint16_t port; /* of the load balancer */
 };
 
 struct config_dax {
@@ -174,7 +174,7 @@ bool config_add_service(struct config *config, const char *text, struct buf *err
 bool config_set_services(struct config *config, const json_t *values, struct buf *error);
 bool config_set_health(struct config *config, const char *text, struct buf *error);
 bool config_set_routing(struct config *config, const char *text, struct buf *error);
-bool config_set_switch(struct config *config, const char *text, struct buf *error);
+bool config_set_balancer(struct config *config, const char *text, struct buf *error);
 bool config_set_allowed_ports(struct config *config, const char *text, struct buf *error);
 /* When all else is set. Each line of `error` is a mistake. */
 bool config_read_service(struct config *config, struct buf *error);

@@ -107,13 +107,13 @@ bool config_set_allowed_ports(struct config *config, const char *text, struct bu
     return true;
 }
 
-bool config_set_switch(struct config *config, const char *text, struct buf *error)
+bool config_set_balancer(struct config *config, const char *text, struct buf *error)
 {
     uint64_t port = 0;
     config->service.has_port = text_parse_whole(text, UINT16_MAX, &port);
     config->service.port = (uint16_t)port;
     return config->service.has_port ||
-           text_fail(error, "'%.64s' is no port for the switch: expected 0 to 65535", text);
+           text_fail(error, "'%.64s' is no port for the load balancer: expected 0 to 65535", text);
 }
 
 bool config_parse_service(struct config *config, struct buf *error)

@@ -400,7 +400,7 @@ const struct config_setting config_table[] = {
     {"switch", {"switch", "PORT",
      .help = "The port of the service's users (default: 80 above --port, so 8080); 0 takes a "
              "free one"},
-     .set = config_set_switch},
+     .set = config_set_balancer},
     {"sandbox", {"sandbox", .kind = OPTION_TRUTH, .help = SANDBOX_HELP}, SWITCH(sandbox)},
     {"allow_port", {"allow-port", "[NAME:]PORT", .kind = OPTION_LIST,
      .help = "Let the sandbox, and the proxies of a control API beyond loopback, reach this port "

@@ -454,7 +454,7 @@ static void render_service(json_t *service, struct buf *to)
         {"BAD", "bad", .unit = ""},
         {"ADDRESS", .member = "address"},
     };
-    buf_printf(to, "\nThe switch is at %s, with the policy %s.\n", text(service, "url"),
+    buf_printf(to, "\nThe load balancer is at %s, with the policy %s.\n", text(service, "url"),
                text(service, "policy"));
     render_table(columns, array_len(columns), json_object_get(service, "regions"), to);
     json_each(copy, json_object_get(service, "regions"))

@@ -48,7 +48,7 @@ export class UsersPanel {
   show(service, period) {
     this.find("users-panel").hidden = !service;
     if (!service) return;
-    say(this.find("users-switch"), `The switch is at ${service.url}, with the policy ${service.policy}.`);
+    say(this.find("users-switch"), `The load balancer is at ${service.url}, with the policy ${service.policy}.`);
     for (const { name, seconds } of service.regions)
       this.history.set(name, extend(this.history.get(name) ?? [], seconds));
     this.chart.show([...this.history].map(([name, writes]) => ({ name, writes })), period);

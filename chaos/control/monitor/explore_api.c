@@ -230,7 +230,7 @@ static void on_reset(struct baseline_wait *wait, const char *error)
     }
     api->run.number++;
     api->run.began_ms = now_ms();
-    stacks_set_quiet(api->control->cluster->stacks, true);
+    instances_set_quiet(api->control->cluster->instances, true);
     door_run_begin(api->door, &(struct door_run){*api->run.story, api->search.options.kinds,
                                                  on_crash, api, api->search.options.lag_ms});
     uv_timer_start(&api->timer, on_run_timer, run_ms_max(api), 0);

@@ -20,7 +20,7 @@ static json_t *list_leftovers(const struct cluster *cluster)
         if (region_is_forgotten(region))
             json_array_append_new(notes,
                                   json_sprintf("%s was forgotten, so it stays dead", region->name));
-        stacks_note_leftovers(region, notes);
+        instances_note_leftovers(region, notes);
         kms_note_leftovers(region, notes);
         if (region->ttl_held)
             json_array_append_new(notes, json_sprintf("%s keeps its hold of TTL", region->name));

@@ -161,7 +161,7 @@ static void end_early(struct evidence *evidence, uint64_t until_ns)
         evidence->sample_count--;
         evidence->later_sample_count++;
     }
-    switch_log_cut(&evidence->switch_log, until_ns);
+    balancer_log_cut(&evidence->balancer_log, until_ns);
     operation_log_cut(&evidence->operations, until_ns);
     operation_log_cut(&evidence->requests, until_ns);
     evidence->fault_count = faults;
@@ -381,8 +381,8 @@ void live_report_evidence(const struct live_report_config *config, uint64_t whol
     for (uint32_t i = 0; i < record->leader_gap_count; i++)
         evidence_add_leader_gap(evidence, record->leader_gaps[i]);
     groups_note_open_gaps(watch_groups(config->watch), evidence);
-    stacks_copy_logs(config->control->cluster->stacks, evidence->began_ns, &evidence->switch_log,
-                     &evidence->operations);
+    instances_copy_logs(config->control->cluster->instances, evidence->began_ns,
+                        &evidence->balancer_log, &evidence->operations);
     copy_reported(config->operations, evidence);
 
     /* The replica history needs all losses to explain its tables. The judge gets those of the span.

@@ -55,7 +55,7 @@ static void add_named_log(struct row *row, const char *name)
 static void add_logs(const struct row_reader *reader)
 {
     const struct outcome *outcome = reader->outcome;
-    const struct switch_event *crash = measure_find_instance_crash(outcome);
+    const struct balancer_event *crash = measure_find_instance_crash(outcome);
     struct row *row = reader->row;
     row->logs = json_array();
     row->output = json_array();

@@ -32,7 +32,7 @@ void evidence_init(struct evidence *evidence, const struct scenario *scenario)
 void evidence_deinit(struct evidence *evidence)
 {
     incidents_deinit(&evidence->incidents);
-    switch_log_deinit(&evidence->switch_log);
+    balancer_log_deinit(&evidence->balancer_log);
     operation_log_deinit(&evidence->operations);
     operation_log_deinit(&evidence->requests);
     history_deinit(&evidence->history);

@@ -308,10 +308,11 @@ struct evidence {
     uint32_t reading_count;
 
     struct evidence_homes homes;
-    struct switch_log switch_log;
+    struct balancer_log balancer_log;
     /* Those that give the failover time. Releases up to 0.6.0 saved none, not even of a service. */
     struct operation_log operations;
-    /* The switch's requests, unless they are `operations`. Read them by evidence_requests. */
+    /* The load balancer's requests, unless they are `operations`. Read them by evidence_requests.
+     */
     struct operation_log requests;
     struct incidents incidents; /* with `--until`, also those after the span */
     struct evidence_triggers {  /* changes, over all Lambda functions, at the end of a run */
@@ -364,11 +365,11 @@ static inline bool evidence_is_of_drill(const struct evidence *evidence)
 /* The requests of a service's users. The log is empty if there is no service. */
 static inline const struct operation_log *evidence_requests(const struct evidence *evidence)
 {
-    return evidence->operations.source == OPERATIONS_OF_SWITCH ? &evidence->operations
-                                                               : &evidence->requests;
+    return evidence->operations.source == OPERATIONS_OF_BALANCER ? &evidence->operations
+                                                                 : &evidence->requests;
 }
 /* Takes over the operations that the users have reported. They give the failover time in place of
- * the switch's requests, which the evidence keeps. */
+ * the load balancer's requests, which the evidence keeps. */
 void evidence_take_reported(struct evidence *evidence, struct operation_log reported);
 /* A text in its arena. */
 const char *evidence_text(struct evidence *evidence, const char *format, ...)

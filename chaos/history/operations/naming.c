@@ -133,7 +133,7 @@ static void find_usual_rejections(const struct candidate *candidates, uint32_t c
 void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, struct arena *arena,
                    struct naming *ret)
 {
-    const bool of_switch = log->source == OPERATIONS_OF_SWITCH;
+    const bool of_balancer = log->source == OPERATIONS_OF_BALANCER;
     const uint32_t count = log->names.count + 1;
     struct candidate *candidates cleanup(array_free) = xcalloc(count, sizeof(*candidates));
     memset(ret, 0, sizeof(*ret));
@@ -142,7 +142,7 @@ void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, stru
                                            .number = (uint16_t)i};
     operations_each(row, log) {
         struct candidate *candidate = &candidates[row->name];
-        uint32_t calm = !of_switch || row->end_ns <= calm_until_ns ? row->count : 0;
+        uint32_t calm = !of_balancer || row->end_ns <= calm_until_ns ? row->count : 0;
         candidate->occurs = true;
         candidate->calm += calm;
         candidate->rejected += row->outcome == OPERATION_REJECTED ? calm : 0;
@@ -150,7 +150,7 @@ void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, stru
     qsort(candidates, count, sizeof(*candidates), most_frequent_first);
     for (const struct candidate *at = candidates; at < candidates + count; at++) {
         const char *name = operation_texts_get(&log->names, at->number);
-        if (of_switch && name != NULL &&
+        if (of_balancer && name != NULL &&
             (at->calm < SEEN_MIN || ret->count >= NAMES_MAX - SHARED_NAMES_MAX))
             name = shared_name_of_method(name, arena);
         if (at->occurs)

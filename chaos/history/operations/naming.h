@@ -27,8 +27,8 @@ uint16_t naming_add_request(struct operation_texts *names, struct bytes head, st
  * `locations` is full. */
 uint16_t naming_add_location(struct operation_texts *locations, struct bytes url,
                              struct buf *scratch);
-/* Chooses the names. Those of the switch go by the requests that ended before `calm_until_ns`. The
- * texts borrow the log and the arena. */
+/* Chooses the names. Those of the load balancer go by the requests that ended before
+ * `calm_until_ns`. The texts borrow the log and the arena. */
 void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, struct arena *arena,
                    struct naming *ret);
 /* Returns the operation with its chosen name, and with the outcome that it has under that name. */

@@ -3,10 +3,10 @@
 #define HISTORY_OPERATIONS_OPERATION_LOG_H
 
 /* The history of users' operations. An operation is one thing that a user asked for: a request to
- * the switch, or a piece of work that the program has reported. Times are CLOCK_MONOTONIC's.
+ * the load balancer, or a piece of work that the program has reported. Times are CLOCK_MONOTONIC's.
  *
- * The switch may serve for weeks, so its log merges old operations and at last forgets them. A run
- * whose operations have ids merges none, because each of them may have lost its writes. */
+ * The load balancer may serve for weeks, so its log merges old operations and at last forgets them.
+ * A run whose operations have ids merges none, because each of them may have lost its writes. */
 
 #include "chaos/history/operation_id.h"
 
@@ -20,12 +20,13 @@
 #define OPERATION_ENUMERATOR(name, text) OPERATION_##name,
 enum operation_outcome { OPERATION_OUTCOMES(OPERATION_ENUMERATOR) OPERATION_OUTCOME_COUNT };
 
-enum operation_source { OPERATIONS_NONE, OPERATIONS_OF_SWITCH, OPERATIONS_OF_PROGRAM };
+enum operation_source { OPERATIONS_NONE, OPERATIONS_OF_BALANCER, OPERATIONS_OF_PROGRAM };
 extern const char *const operation_sources[]; /* ends with NULL */
 
 enum {
-    OPERATIONS_MAX = 1 << 24,         /* rows of any log */
-    OPERATIONS_EXACT_MIN = 1 << 19,   /* the newest rows of the switch, which are never merged */
+    OPERATIONS_MAX = 1 << 24, /* rows of any log */
+    OPERATIONS_EXACT_MIN =
+        1 << 19, /* the newest rows of the load balancer, which are never merged */
     OPERATIONS_ROLLING_MAX = 1 << 22, /* all its rows */
     OPERATION_COUNT_MAX = (1 << 24) - 1,
     OPERATION_TEXTS_MAX = 1024,
@@ -39,10 +40,11 @@ struct operation {
     uint64_t start_ns, end_ns;
     uint64_t wait_ns; /* the longest that one of them took */
     uint32_t count : 24, outcome : 4;
-    uint32_t region : 4;  /* of the switch: the index of the Region that got it */
+    uint32_t region : 4;  /* of the load balancer: the index of the Region that got it */
     uint16_t name, error; /* numbers in the log's texts */
-    uint16_t status;      /* of the switch: of a whole response, or of any 5xx; 0: unknown */
-    uint16_t location;    /* of the switch: the number of a redirect's path in the log's texts */
+    uint16_t status;      /* of the load balancer: of a whole response, or of any 5xx; 0: unknown */
+    uint16_t
+        location; /* of the load balancer: the number of a redirect's path in the log's texts */
 };
 
 /* Numbers the distinct texts from 1 on. All zero: empty. */
@@ -54,7 +56,8 @@ struct operation_texts {
     uint32_t count, cap;
 };
 
-/* The switch's rows are in the order of their ends, and a program's in none. All zero: empty. */
+/* The load balancer's rows are in the order of their ends, and a program's in none. All zero:
+ * empty. */
 struct operation_log {
     uint8_t source; /* enum operation_source */
     struct operation *rows;
@@ -112,9 +115,10 @@ void operation_log_roll(struct operation_log *log, struct operation operation);
 /* Fills an empty log with the operations that ended from since_ns on. */
 void operation_log_copy(const struct operation_log *from, uint64_t since_ns,
                         struct operation_log *to);
-/* Returns the index of the first of the switch's rows that ends from this time on, or the count. */
+/* Returns the index of the first of the load balancer's rows that ends from this time on, or the
+ * count. */
 uint32_t operation_log_find(const struct operation_log *log, uint64_t at_ns);
-/* Returns the set of Regions in which one of the switch's rows overlaps this time. */
+/* Returns the set of Regions in which one of the load balancer's rows overlaps this time. */
 uint64_t operation_log_regions(const struct operation_log *log, uint64_t from_ns, uint64_t to_ns);
 /* Drops the operations that began after this time. */
 void operation_log_cut(struct operation_log *log, uint64_t until_ns);

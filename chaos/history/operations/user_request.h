@@ -2,8 +2,8 @@
 #ifndef HISTORY_OPERATIONS_USER_REQUEST_H
 #define HISTORY_OPERATIONS_USER_REQUEST_H
 
-/* A user's request to the switch is stored only as an operation. Its kind says how it ended, and
- * follows from the operation's outcome, status and error. */
+/* A user's request to the load balancer is stored only as an operation. Its kind says how it ended,
+ * and follows from the operation's outcome, status and error. */
 
 #include "chaos/history/operations/operation_log.h"
 
@@ -16,7 +16,7 @@ enum user_kind {
     USER_UPGRADED,     /* good; later traffic of its connection is not seen */
     USER_FAILED,       /* a status of 500 or above */
     USER_UNANSWERED,   /* or the response was not whole */
-    USER_REFUSED,      /* a connection beyond the switch's limit */
+    USER_REFUSED,      /* a connection beyond the load balancer's limit */
     USER_LEFT,         /* the user closed the connection before USER_PATIENCE_NS */
     USER_WAITING,      /* for longer than that, when the log was read */
     USER_UNDER_WAY,    /* for a shorter time */

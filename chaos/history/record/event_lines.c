@@ -20,7 +20,7 @@ enum { RULE_SETS_MAX = 1 << 10, MOVES_MAX = 1 << 18 }; /* more than a cluster ke
 #define NAME_OF(enumerator, name) name,
 static const char *const verbs[] = {SCENARIO_VERB_MAP(NAME_OF_VERB) NULL};
 static const char *const classes[] = {HOME_CLASS_MAP(NAME_OF) NULL};
-static const char *const switch_kinds[] = {SWITCH_KINDS(NAME_OF) NULL};
+static const char *const balancer_kinds[] = {BALANCER_KINDS(NAME_OF) NULL};
 static const char *const incident_kinds[] = {INCIDENT_KINDS(NAME_OF) NULL};
 static const char *const fates[] = {"kept", "deleted", "gone", "gone_alone", "unexplained", NULL};
 
@@ -75,10 +75,10 @@ static const struct line_field run_fields[] = {
     {LINE_OF(evidence, triggers.perhaps_twice), .type = LINE_U64},
     {LINE_OF(evidence, triggers.perhaps_lost), .type = LINE_U64},
     {.key = "user_log.moving",
-     .offset = offsetof(struct evidence, switch_log.moving),
+     .offset = offsetof(struct evidence, balancer_log.moving),
      .type = LINE_BOOL},
     {.key = "user_log.forgotten_ns",
-     .offset = offsetof(struct evidence, switch_log.forgotten_ns),
+     .offset = offsetof(struct evidence, balancer_log.forgotten_ns),
      .type = LINE_MOMENT},
     {LINE_OF(evidence, requests.source), .type = LINE_NAME, .names = operation_sources},
     {LINE_OF(evidence, requests.forgotten_ns), .type = LINE_MOMENT},
@@ -280,21 +280,21 @@ static const struct line_field move_fields[] = {
     {0},
 };
 
-static const struct line_field switch_fields[] = {
-    {LINE_OF(switch_event, at_ns), .type = LINE_MOMENT, .required = true},
-    {LINE_OF(switch_event, region), .type = LINE_REGION, .required = true},
-    {LINE_OF(switch_event, kind), .type = LINE_NAME, .names = switch_kinds, .required = true},
+static const struct line_field balancer_fields[] = {
+    {LINE_OF(balancer_event, at_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(balancer_event, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(balancer_event, kind), .type = LINE_NAME, .names = balancer_kinds, .required = true},
     {0},
 };
 
 /* Releases up to 0.7.0 wrote these lines, for an event or for the like requests of 0.1 s. */
-struct switch_bin {
+struct balancer_bin {
     uint64_t from_ns, last_ns, to_ns, slowest_ns;
     uint32_t count;
-    uint8_t region, kind; /* enum switch_kind, or SWITCH_KIND_COUNT + enum user_kind */
+    uint8_t region, kind; /* enum balancer_kind, or BALANCER_KIND_COUNT + enum user_kind */
 };
 
-static const char *const bin_kinds[] = {SWITCH_KINDS(NAME_OF) "good",
+static const char *const bin_kinds[] = {BALANCER_KINDS(NAME_OF) "good",
                                         "client_error",
                                         "upgraded",
                                         "failed",
@@ -305,13 +305,13 @@ static const char *const bin_kinds[] = {SWITCH_KINDS(NAME_OF) "good",
                                         NULL};
 
 static const struct line_field bin_fields[] = {
-    {LINE_OF(switch_bin, kind), .type = LINE_NAME, .names = bin_kinds, .required = true},
-    {LINE_OF(switch_bin, region), .type = LINE_REGION, .required = true},
-    {LINE_OF(switch_bin, count), .type = LINE_U32, .none = 1},
-    {LINE_OF(switch_bin, slowest_ns), .type = LINE_U64},
-    {LINE_OF(switch_bin, from_ns), .type = LINE_MOMENT, .required = true},
-    {LINE_OF(switch_bin, last_ns), .type = LINE_MOMENT, .required = true},
-    {LINE_OF(switch_bin, to_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(balancer_bin, kind), .type = LINE_NAME, .names = bin_kinds, .required = true},
+    {LINE_OF(balancer_bin, region), .type = LINE_REGION, .required = true},
+    {LINE_OF(balancer_bin, count), .type = LINE_U32, .none = 1},
+    {LINE_OF(balancer_bin, slowest_ns), .type = LINE_U64},
+    {LINE_OF(balancer_bin, from_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(balancer_bin, last_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(balancer_bin, to_ns), .type = LINE_MOMENT, .required = true},
     {0},
 };
 
@@ -337,8 +337,8 @@ union row {
     struct evidence_stray stray;
     struct routing_table rules;
     struct routing_move move;
-    struct switch_event switch_event;
-    struct switch_bin bin;
+    struct balancer_event balancer_event;
+    struct balancer_bin bin;
 };
 
 static const char too_many[] = "more lines of this type than a run notes";
@@ -552,12 +552,12 @@ static const char *add_move(struct saved_reader *reader, const union row *row)
     return NULL;
 }
 
-static const char *add_switch_event(struct saved_reader *reader, const union row *row)
+static const char *add_balancer_event(struct saved_reader *reader, const union row *row)
 {
-    struct switch_log *log = &reader->evidence->switch_log;
-    if (log->count == SWITCH_EVENTS_MAX)
+    struct balancer_log *log = &reader->evidence->balancer_log;
+    if (log->count == BALANCER_EVENTS_MAX)
         return too_many;
-    *array_add(log->events, log->count, log->cap) = row->switch_event;
+    *array_add(log->events, log->count, log->cap) = row->balancer_event;
     return NULL;
 }
 
@@ -567,23 +567,23 @@ static const char *add_bin(struct saved_reader *reader, const union row *row)
 {
     static const uint16_t statuses[USER_KIND_COUNT] = {
         [USER_CLIENT_ERROR] = 400, [USER_UPGRADED] = 101, [USER_FAILED] = 500};
-    const struct switch_bin *bin = &row->bin;
+    const struct balancer_bin *bin = &row->bin;
     struct operation_log *log = &reader->evidence->requests;
     if (bin->from_ns > bin->to_ns || bin->slowest_ns > bin->to_ns - bin->from_ns)
         return "to_ns: is before from_ns, or before the end of the slowest request";
     if (bin->count == 0 || bin->count > OPERATION_COUNT_MAX)
         return "count: expected a whole number from 1 to below 2^24";
-    if (bin->kind < SWITCH_KIND_COUNT)
-        return add_switch_event(reader,
-                                &(union row){.switch_event = {bin->to_ns, bin->region, bin->kind}});
-    if (reader->evidence->operations.source == OPERATIONS_OF_SWITCH)
+    if (bin->kind < BALANCER_KIND_COUNT)
+        return add_balancer_event(
+            reader, &(union row){.balancer_event = {bin->to_ns, bin->region, bin->kind}});
+    if (reader->evidence->operations.source == OPERATIONS_OF_BALANCER)
         return NULL;
-    const enum user_kind kind = (enum user_kind)(bin->kind - SWITCH_KIND_COUNT);
+    const enum user_kind kind = (enum user_kind)(bin->kind - BALANCER_KIND_COUNT);
     struct operation merged = {bin->from_ns, bin->to_ns, bin->slowest_ns,
                                .count = bin->count & OPERATION_COUNT_MAX,
                                .region = bin->region & 15u};
     user_request_set_kind(log, kind, statuses[kind], &merged);
-    log->source = OPERATIONS_OF_SWITCH;
+    log->source = OPERATIONS_OF_BALANCER;
     return operation_log_add(log, merged) ? NULL : too_many;
 }
 
@@ -602,7 +602,7 @@ enum kind {
     SCAN,
     RESCAN,
     ITEM,
-    SWITCH,
+    BALANCER,
     BIN,
     COUNTS,
     TALLY,
@@ -631,7 +631,7 @@ static const struct {
     [SCAN] = {"scan", scan_fields, add_scan},
     [RESCAN] = {"rescan", scan_fields, add_rescan},
     [ITEM] = {"item", item_fields, add_item},
-    [SWITCH] = {"switch_event", switch_fields, add_switch_event},
+    [BALANCER] = {"switch_event", balancer_fields, add_balancer_event},
     [BIN] = {"switch", bin_fields, add_bin},
     [COUNTS] = {"home_counts", counts_fields, add_counts},
     [TALLY] = {"home_tally", tally_fields, add_tally},
@@ -689,7 +689,7 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
     WRITE_ROWS(sink, PEAK, evidence->peaks, evidence->peak_count);
     WRITE_ROWS(sink, INCIDENT, evidence->incidents.at, evidence->incidents.count);
     WRITE_ROWS(sink, TABLE, evidence->tables, evidence->table_count);
-    WRITE_ROWS(sink, SWITCH, evidence->switch_log.events, evidence->switch_log.count);
+    WRITE_ROWS(sink, BALANCER, evidence->balancer_log.events, evidence->balancer_log.count);
     WRITE_ROWS(sink, COUNTS, &homes->counts, homes->counted);
     WRITE_ROWS(sink, TALLY, homes->counts.tallies, homes->counts.tally_count);
     WRITE_ROWS(sink, OUTAGE, homes->outages, homes->outage_count);

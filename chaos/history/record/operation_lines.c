@@ -50,7 +50,7 @@ void operation_lines_write(const struct operation_log *log, struct saved_sink *s
         buf_append_text(&sink->to, outcomes[row->outcome]);
         buf_append_u8(&sink->to, '"');
         buf_append_text(&sink->to, errors.at[row->error]);
-        if (log->source == OPERATIONS_OF_SWITCH)
+        if (log->source == OPERATIONS_OF_BALANCER)
             buf_printf(&sink->to, ",\"region\":\"%s\"",
                        sink->lines.cluster->region[row->region].name);
         if (row->status != 0)
@@ -138,7 +138,7 @@ bool operation_line_read(const struct lines *lines, struct operation_log *log, s
         operation_make(outcome, 0, 0, operation_texts_add(&log->names, text_of(json, "name")));
     row.error = operation_texts_add(&log->errors, text_of(json, "error"));
     row.location = operation_texts_add(&log->locations, text_of(json, "location"));
-    if (log->source == OPERATIONS_OF_SWITCH && !read_status(json, &row))
+    if (log->source == OPERATIONS_OF_BALANCER && !read_status(json, &row))
         return text_fail(why, "status: expected a whole number from 1 to 999");
     if (!read_times(json, lines->began_ns, &row))
         return text_fail(why, "expected whole numbers, and a start_ns that is not after end_ns");

@@ -337,7 +337,7 @@ static const char *find_dropped_part(const struct evidence *evidence)
     const struct scenario *scenario = evidence->scenario;
     if (evidence->user_check.ended && scenario->user_check == NULL)
         return "check";
-    return evidence->switch_log.count > 0 && scenario->service.regions == 0 ? "service" : NULL;
+    return evidence->balancer_log.count > 0 && scenario->service.regions == 0 ? "service" : NULL;
 }
 
 bool report_read(const char *directory, struct scenario *ret_scenario, struct evidence *ret,

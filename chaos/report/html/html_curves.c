@@ -124,8 +124,9 @@ static void put_users(struct page *page, uint8_t region, const struct scales *sc
     page_legend(page, "answered", "good");
     page_legend(page, "info", "no answer");
     page_legend(page, "failed", "5xx");
-    lane_plot(page, region, 72, "users of the service",
-              "The requests a second that the switch sent here, by the moment when they ended.");
+    lane_plot(
+        page, region, 72, "users of the service",
+        "The requests a second that the load balancer sent here, by the moment when they ended.");
     put_piles(page, region,
               &(struct piles){page->measures->user_bins[region], scales->user_rate,
                               (uint8_t)(SCENARIO_REGIONS_MAX + region)});

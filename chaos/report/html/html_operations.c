@@ -103,29 +103,31 @@ static void put_span(const struct chart *chart, const char *class, struct user_s
 static void put_checks(const struct chart *chart, uint8_t region, uint32_t top)
 {
     uint8_t worst[STEPS_MAX + 1];
-    memset(worst, SWITCH_KIND_COUNT, sizeof(worst));
-    switch_log_each(event, &chart->page->outcome->evidence->switch_log) {
+    memset(worst, BALANCER_KIND_COUNT, sizeof(worst));
+    balancer_log_each(event, &chart->page->outcome->evidence->balancer_log)
+    {
         uint8_t *kind = &worst[chart_offset_ns(chart, event->at_ns) / chart->step_ns];
         if (event->region == region && event->at_ns >= chart->from_ns &&
-            event->at_ns < chart->from_ns + chart->span_ns && *kind != SWITCH_CHECK_FAILED &&
-            (event->kind == SWITCH_CHECK_PASSED || event->kind == SWITCH_CHECK_FAILED))
+            event->at_ns < chart->from_ns + chart->span_ns && *kind != BALANCER_CHECK_FAILED &&
+            (event->kind == BALANCER_CHECK_PASSED || event->kind == BALANCER_CHECK_FAILED))
             *kind = event->kind;
     }
     for (uint32_t step = 0; step <= STEPS_MAX; step++) {
         const uint64_t from_ns = chart->from_ns + step * chart->step_ns;
-        if (worst[step] != SWITCH_KIND_COUNT)
-            put_span(chart, worst[step] == SWITCH_CHECK_FAILED ? "check-failed" : "check-passed",
+        if (worst[step] != BALANCER_KIND_COUNT)
+            put_span(chart, worst[step] == BALANCER_CHECK_FAILED ? "check-failed" : "check-passed",
                      (struct user_span){from_ns, from_ns + chart->step_ns * 3 / 4}, top);
     }
 }
 
-/* Shades the steps in which the switch sent some users to the Region. */
+/* Shades the steps in which the load balancer sent some users to the Region. */
 static void put_routed(const struct chart *chart, uint8_t region, uint32_t top)
 {
     struct user_span span = {0};
     bool routed = false;
-    switch_log_each(event, &chart->page->outcome->evidence->switch_log) {
-        if (event->region != region || event->kind != (routed ? SWITCH_DRAINED : SWITCH_ROUTED))
+    balancer_log_each(event, &chart->page->outcome->evidence->balancer_log)
+    {
+        if (event->region != region || event->kind != (routed ? BALANCER_DRAINED : BALANCER_ROUTED))
             continue;
         routed = !routed;
         if (!routed) {

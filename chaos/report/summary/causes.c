@@ -113,7 +113,7 @@ static json_t *list_failed_measurements(const struct outcome *outcome, uint64_t 
     return names;
 }
 
-/* Whether the switch has sent a user to another Region during the outage. */
+/* Whether the load balancer has sent a user to another Region during the outage. */
 static bool has_users_elsewhere(const struct causes *causes)
 {
     return (operation_log_regions(evidence_requests(causes->outcome->evidence),

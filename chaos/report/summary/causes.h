@@ -8,7 +8,7 @@
 
 #include "chaos/report/summary/summary.h"
 
-/* What the switch saw and did during the outage. A time is 0 if its event did not happen. */
+/* What the load balancer saw and did during the outage. A time is 0 if its event did not happen. */
 struct causes_routing {
     uint64_t checks, failed_checks; /* of the lost Region, like all but the last member */
     uint64_t passed_ns;             /* the last check that passed before one had failed */
@@ -36,7 +36,7 @@ struct causes {
     /* From the journal, during the outage. */
     bool felt;           /* the lost Region was stopped, or failed requests */
     bool went_elsewhere; /* another Region got a request, or may have refused one */
-    bool own_failover;   /* it served one, and the switch is not the reason */
+    bool own_failover;   /* it served one, and the load balancer is not the reason */
 
     bool lacks_replica; /* a table that was needed, which explains failures and queues */
 

@@ -13,10 +13,10 @@ static bool has_failed(const struct operation *operation)
     return operation->outcome == OPERATION_FAILED || operation->outcome == OPERATION_REJECTED;
 }
 
-/* Only the switch's operations have a Region. Others follow the routing. */
+/* Only the load balancer's operations have a Region. Others follow the routing. */
 static bool went_to_lost(const struct causes *causes, const struct operation *operation)
 {
-    if (causes->outcome->evidence->operations.source == OPERATIONS_OF_SWITCH)
+    if (causes->outcome->evidence->operations.source == OPERATIONS_OF_BALANCER)
         return operation->region == causes->lost;
     return causes->routing.drained_ns == 0 || operation->start_ns < causes->routing.drained_ns;
 }
@@ -157,7 +157,7 @@ static void add_name(const struct causes *causes, uint32_t name, const char *wor
 {
     const struct outcome *outcome = causes->outcome;
     const struct operation *failure = &causes->names[name].failure;
-    bool has_region = outcome->evidence->operations.source == OPERATIONS_OF_SWITCH;
+    bool has_region = outcome->evidence->operations.source == OPERATIONS_OF_BALANCER;
     note_add(causes->summary, NOTE_CAUSE_NAME_FAILED, outcome->operations.naming.names[name],
              note_duration(failure->end_ns - causes->outage.from_ns),
              has_region ? facts_region(outcome, failure->region) : NULL, working,
@@ -187,7 +187,7 @@ bool causes_of_names(const struct causes *causes)
             add_name(causes, i, working, stayed);
             named++;
         } else if (stayed.table == 0 &&
-                   outcome->evidence->operations.source == OPERATIONS_OF_SWITCH &&
+                   outcome->evidence->operations.source == OPERATIONS_OF_BALANCER &&
                    failure->region != causes->lost) {
             causes_add_failed_elsewhere(causes, failure->region, error_of(outcome, failure));
         }

@@ -1,24 +1,24 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Finds in the switch's log why a service's users stayed in the lost Region for too long. */
+/* Finds in the load balancer's log why a service's users stayed in the lost Region for too long. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/checker/measure/measure.h"
 #include "chaos/report/summary/causes.h"
 
-static void read_own_event(struct causes_routing *seen, const struct switch_event *event)
+static void read_own_event(struct causes_routing *seen, const struct balancer_event *event)
 {
-    seen->checks += event->kind == SWITCH_CHECK_PASSED || event->kind == SWITCH_CHECK_FAILED;
-    if (event->kind == SWITCH_CHECK_FAILED)
+    seen->checks += event->kind == BALANCER_CHECK_PASSED || event->kind == BALANCER_CHECK_FAILED;
+    if (event->kind == BALANCER_CHECK_FAILED)
         seen->failed_checks++;
-    else if (event->kind == SWITCH_CHECK_PASSED && seen->failed_checks == 0)
+    else if (event->kind == BALANCER_CHECK_PASSED && seen->failed_checks == 0)
         seen->passed_ns = event->at_ns;
-    else if (event->kind == SWITCH_CHECK_PASSED)
+    else if (event->kind == BALANCER_CHECK_PASSED)
         seen->passed_again |= seen->unhealthy_ns == 0;
-    else if (event->kind == SWITCH_UNHEALTHY && seen->unhealthy_ns == 0)
+    else if (event->kind == BALANCER_UNHEALTHY && seen->unhealthy_ns == 0)
         seen->unhealthy_ns = event->at_ns;
-    else if (event->kind == SWITCH_HEALTHY)
+    else if (event->kind == BALANCER_HEALTHY)
         seen->returns += seen->unhealthy_ns != 0;
-    else if (event->kind == SWITCH_DRAINED && seen->drained_ns == 0)
+    else if (event->kind == BALANCER_DRAINED && seen->drained_ns == 0)
         seen->drained_ns = event->at_ns;
 }
 
@@ -26,12 +26,13 @@ void causes_read_routing(struct causes *causes)
 {
     const struct outcome *outcome = causes->outcome;
     uint64_t failed[SCENARIO_REGIONS_MAX] = {0};
-    switch_log_each(event, &outcome->evidence->switch_log) {
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
         if (event->at_ns <= causes->outage.from_ns || event->at_ns >= causes->outage.to_ns)
             continue;
         if (event->region == causes->lost)
             read_own_event(&causes->routing, event);
-        else if (event->kind == SWITCH_CHECK_FAILED &&
+        else if (event->kind == BALANCER_CHECK_FAILED &&
                  ++failed[event->region] >= outcome->scenario->service.threshold)
             causes->routing.also_failing |= UINT64_C(1) << event->region;
     }

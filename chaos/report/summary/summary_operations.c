@@ -102,7 +102,7 @@ static void add_disagreements(struct summary *summary)
     if (recovered && stayed->table != 0)
         note_add(summary, NOTE_WRITES_DID_NOT_MOVE, facts_region(outcome, stayed->region),
                  outcome->versions->names[stayed->table].text);
-    if (recovered && outcome->evidence->operations.source == OPERATIONS_OF_SWITCH)
+    if (recovered && outcome->evidence->operations.source == OPERATIONS_OF_BALANCER)
         note_add(summary, NOTE_FOREIGN_FAILURES, outcome->users.foreign_failures,
                  facts_regions_json(outcome, outcome->users.foreign_regions));
 }
@@ -164,10 +164,10 @@ static void explain_no_recovery(struct summary *summary, const struct recovery_b
     const struct outcome *outcome = summary->outcome;
     const struct operation_figures *found = &outcome->operations;
     unsigned off = 0;
-    switch_log_each(event, &outcome->evidence->switch_log)
-        switch_event_track(event, SWITCH_OFF, &off);
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+        balancer_event_track(event, BALANCER_OFF, &off);
     const struct disturbance *outage = measure_find_unrecovered(outcome);
-    bool of_region = outcome->evidence->operations.source == OPERATIONS_OF_SWITCH &&
+    bool of_region = outcome->evidence->operations.source == OPERATIONS_OF_BALANCER &&
                      found->figures.longest.to_ns != 0;
     if (of_region && outage != NULL && !failover_is_pause(outage->troubled_ns, outage->to_ns))
         note_add(summary, NOTE_ERRORS_STAYED, facts_region(outcome, most->region));
@@ -184,7 +184,7 @@ void summary_explain_operations(struct summary *summary)
     const struct evidence *evidence = outcome->evidence;
     const struct operation_figures *found = &outcome->operations;
     const struct recovery_bound *most = &found->figures.most;
-    bool of_switch = evidence->operations.source == OPERATIONS_OF_SWITCH;
+    bool of_balancer = evidence->operations.source == OPERATIONS_OF_BALANCER;
     explain_slow_before(summary);
     if (evidence_missed_rate(evidence))
         note_add(summary, NOTE_RATE_MISSED, evidence->requests_late);
@@ -195,7 +195,7 @@ void summary_explain_operations(struct summary *summary)
     else if (most->doubt == RECOVERY_HANGING)
         note_add(summary, NOTE_OPERATION_HUNG, found->naming.names[most->name],
                  most->disturbance != NULL, most->disturbance == NULL);
-    else if (of_switch && outcome->users.good + outcome->users.bad == 0)
+    else if (of_balancer && outcome->users.good + outcome->users.bad == 0)
         note_add(summary, NOTE_NO_USER, evidence->recent);
     else if (most->doubt == RECOVERY_UNTRIED)
         note_add(summary, NOTE_USERS_UNTRIED,

@@ -81,11 +81,12 @@ static void add_never_healthy(struct summary *summary)
     const struct outcome *outcome = summary->outcome;
     unsigned passed = 0, failed = 0;
     json_t *regions = json_array();
-    switch_log_each(event, &outcome->evidence->switch_log) {
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
         if (event->at_ns >= healthy_until_ns(outcome->evidence))
             continue;
-        passed |= (unsigned)(event->kind == SWITCH_CHECK_PASSED) << event->region;
-        failed |= (unsigned)(event->kind == SWITCH_CHECK_FAILED) << event->region;
+        passed |= (unsigned)(event->kind == BALANCER_CHECK_PASSED) << event->region;
+        failed |= (unsigned)(event->kind == BALANCER_CHECK_FAILED) << event->region;
     }
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
         if ((failed & ~passed) >> i & 1)

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* With a service: why its users had errors, how long several Regions took writes, and what the
- * switch did. */
+ * load balancer did. */
 
 #include "chaos/report/summary/summary.h"
 
@@ -21,7 +21,8 @@ static void add_cause(struct summary *summary, const struct user_period *period)
     if (!reacted || __builtin_popcountll(period->regions) > 1)
         note_add(summary, NOTE_USER_PERIOD, facts_regions_json(outcome, period->regions));
     if (reacted) {
-        note_add(summary, period->reaction == SWITCH_OFF ? NOTE_SWITCHED_OFF : NOTE_FOUND_UNHEALTHY,
+        note_add(summary,
+                 period->reaction == BALANCER_OFF ? NOTE_SWITCHED_OFF : NOTE_FOUND_UNHEALTHY,
                  region, note_duration(period->reaction_ns - period->span.from_ns));
         note_add(summary, period->moved ? NOTE_USERS_MOVED : NOTE_ERRORS_WENT_ON,
                  note_duration(period->span.to_ns - period->reaction_ns));
@@ -76,11 +77,11 @@ static void add_overlap(struct summary *summary)
         summary_explain_range(summary, METRIC_BOTH_WROTE);
 }
 
-/* What came of the Region's last change to `kind`, which is SWITCH_OFF or SWITCH_UNHEALTHY. Its
+/* What came of the Region's last change to `kind`, which is BALANCER_OFF or BALANCER_UNHEALTHY. Its
  * events up to the first on routing only hold its state at the log's start. NOTE_COUNT: it had no
  * such change. */
 static enum note_code effect_of(const struct outcome *outcome, uint8_t region,
-                                enum switch_kind kind)
+                                enum balancer_kind kind)
 {
     const struct service_settings *service = &outcome->scenario->service;
     const bool by_health = service->policy != SERVICE_MANUAL;
@@ -89,13 +90,14 @@ static enum note_code effect_of(const struct outcome *outcome, uint8_t region,
     uint64_t routed_ns = 0;
     struct user_span asked = {0}; /* in which a request shows that it had users to move */
     enum note_code effect = NOTE_COUNT;
-    switch_log_each(event, &outcome->evidence->switch_log) {
-        switch_event_track(event, SWITCH_UNHEALTHY, &sick);
-        switch_event_track(event, SWITCH_OFF, &off);
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
+        balancer_event_track(event, BALANCER_UNHEALTHY, &sick);
+        balancer_event_track(event, BALANCER_OFF, &off);
         bool own = event->region == region;
-        if (own && (event->kind == SWITCH_ROUTED || event->kind == SWITCH_DRAINED)) {
+        if (own && (event->kind == BALANCER_ROUTED || event->kind == BALANCER_DRAINED)) {
             begun = true;
-            routed = event->kind == SWITCH_ROUTED;
+            routed = event->kind == BALANCER_ROUTED;
             left |= !routed;
             routed_ns = routed && !leaving ? event->at_ns : routed_ns;
         }
@@ -104,7 +106,7 @@ static enum note_code effect_of(const struct outcome *outcome, uint8_t region,
             asked.to_ns = event->at_ns;
         }
         if (own && event->kind == kind && begun && event->at_ns >= outcome->evidence->began_ns) {
-            leaving = routed && (by_health || kind == SWITCH_OFF);
+            leaving = routed && (by_health || kind == BALANCER_OFF);
             left = false;
             asked = (struct user_span){routed_ns, leaving ? UINT64_MAX : 0};
             effect = routed ? NOTE_NOBODY_MOVED : NOTE_HAD_NO_USERS;
@@ -123,13 +125,13 @@ static enum note_code effect_of(const struct outcome *outcome, uint8_t region,
 static json_t *health_effect(const struct outcome *outcome, uint8_t region)
 {
     const struct service_settings *service = &outcome->scenario->service;
-    const enum note_code effect = effect_of(outcome, region, SWITCH_UNHEALTHY);
+    const enum note_code effect = effect_of(outcome, region, BALANCER_UNHEALTHY);
     if (effect != NOTE_COUNT)
         return note_new(effect);
     bool was_unhealthy =
         false; /* already at the log's start, so no count of failures explains it */
-    switch_log_each(event, &outcome->evidence->switch_log)
-        was_unhealthy |= event->region == region && event->kind == SWITCH_UNHEALTHY;
+    balancer_log_each(event, &outcome->evidence->balancer_log) was_unhealthy |=
+        event->region == region && event->kind == BALANCER_UNHEALTHY;
     return note_new(NOTE_HEALTH_UNCHANGED, was_unhealthy ? 0 : service->threshold,
                     service->checkers > 1 ? service->checkers : 0);
 }
@@ -142,16 +144,17 @@ static void add_region(struct summary *summary, uint8_t region)
     const struct user_green *green = &outcome->users.green[region];
     const bool told = period->regions != 0 && period->region == region;
     const char *name = facts_region(outcome, region);
-    const struct switch_event *crash = NULL;
+    const struct balancer_event *crash = NULL;
     uint32_t failed = 0;
-    switch_log_each(event, &outcome->evidence->switch_log) {
-        failed += event->region == region && event->kind == SWITCH_CHECK_FAILED;
-        crash = event->region == region && event->kind == SWITCH_CRASHED ? event : crash;
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+    {
+        failed += event->region == region && event->kind == BALANCER_CHECK_FAILED;
+        crash = event->region == region && event->kind == BALANCER_CRASHED ? event : crash;
     }
     if (!told || period->stayed_healthy)
         note_add(summary, NOTE_CHECKS_FAILED, failed, name, health_effect(outcome, region));
-    enum note_code off = effect_of(outcome, region, SWITCH_OFF);
-    if (off != NOTE_COUNT && (!told || period->reaction != SWITCH_OFF))
+    enum note_code off = effect_of(outcome, region, BALANCER_OFF);
+    if (off != NOTE_COUNT && (!told || period->reaction != BALANCER_OFF))
         note_add(summary, NOTE_ROUTE_OFF, name, note_new(off));
     note_add(summary, NOTE_FALSE_GREEN, green->bad == 0 ? 0 : 100 * green->bad / green->requests,
              name, note_duration(green->span.to_ns - green->span.from_ns));
@@ -166,8 +169,8 @@ static void add_unfinished_start(struct summary *summary, uint8_t region)
     const struct evidence *evidence = outcome->evidence;
     uint64_t healed_ns = 0;
     unsigned down = 0;
-    switch_log_each(event, &outcome->evidence->switch_log)
-        switch_event_track(event, SWITCH_DOWN, &down);
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+        balancer_event_track(event, BALANCER_DOWN, &down);
     for (uint32_t i = 0; i < evidence->fault_count; i++)
         numbers_raise(&healed_ns,
                       evidence->faults[i].to_ns != 0 ? evidence->faults[i].to_ns : UINT64_MAX);

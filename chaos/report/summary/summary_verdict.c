@@ -263,7 +263,7 @@ void summary_verdict(struct summary *summary)
         outcome_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_PROGRAM_CRASHED, (uint32_t)evidence->exit_code,
                  evidence->healed_ns != 0 && evidence->healed_ns < evidence->crashed_ns);
-    const struct switch_event *crash = measure_find_instance_crash(outcome);
+    const struct balancer_event *crash = measure_find_instance_crash(outcome);
     if (crash != NULL && outcome->exit == OUTCOME_WRONG &&
         outcome_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_INSTANCE_CRASHED, facts_region(outcome, crash->region),

@@ -133,7 +133,7 @@ static inline bool play_node_runs(const struct play *play, uint32_t node)
 }
 static inline void play_hit(struct play_fault *fault, bool hit)
 {
-    active_fault_observe(&fault->active, SIGN_HIT, hit);
+    active_fault_observe(&fault->active, EFFECT_HIT, hit);
 }
 void play_later(struct play *play, uint64_t at_ns, int kind, uint64_t id, uint64_t generation);
 void play_run(struct play *play, uint64_t until_ns);

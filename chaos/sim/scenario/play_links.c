@@ -60,7 +60,7 @@ static uint64_t struck_ns(struct play *play, enum scenario_verb verb, uint32_t f
             !strikes(play, fault, from, to))
             continue;
         play_hit(fault, true);
-        active_fault_observe(&fault->active, SIGN_DETECTED, verb == VERB_LINK_CORRUPT);
+        active_fault_observe(&fault->active, EFFECT_DETECTED, verb == VERB_LINK_CORRUPT);
         uint64_t ns = verb == VERB_LINK_REORDER ? fault->active.spec->delay_ns : 1;
         longest = ns > longest ? ns : longest;
     }

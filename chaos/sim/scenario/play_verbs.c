@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Carries out a scenario's faults in the simulator. chaos/scenario/active_faults.h says what they
  * want together, and this file makes the nodes match that whenever a fault begins, steps or ends.
- * It also reports the signs of each fault's effect. */
+ * It also reports each fault's effects. */
 
 #include "chaos/sim/scenario/play_internal.h"
 #include "conflict/base/alloc.h"
@@ -78,7 +78,7 @@ static void start(struct play *play, uint32_t node)
 static void hold(struct play *play, struct play_fault *fault, uint32_t node)
 {
     active_faults_hold(&play->active, &fault->active, node);
-    active_fault_observe(&fault->active, SIGN_STOPPED, true);
+    active_fault_observe(&fault->active, EFFECT_STOPPED, true);
     if (fault->active.spec->down_ns > 0)
         schedule(play, fault, fault->active.spec->down_ns, EVENT_RELEASE, node);
 }
@@ -180,7 +180,7 @@ static void node_apply(struct play *play, uint32_t node)
     play_settings_tell(play, node);
 }
 
-/* ---- Signs of a state that lasts, on one node with a process ---- */
+/* ---- Effects of a state that lasts, on one node with a process ---- */
 
 /* A cut resets the sender's connections or refuses its new ones, even if the receiver is dead. */
 static void observe_cut(struct play *play, struct play_fault *fault, uint32_t node)
@@ -196,7 +196,7 @@ static void observe_setting(struct play *play, struct play_fault *fault, uint32_
                    fault->active.spec->verb == VERB_REPLICATION_LAG ||
                    play->read_delays[node] == &fault->active ||
                    active_faults_moves_clock(&play->active, &fault->active, node);
-    active_fault_observe(&fault->active, SIGN_CONFIRMED,
+    active_fault_observe(&fault->active, EFFECT_CONFIRMED,
                          applies && !active_faults_paused(&play->active, node));
 }
 
@@ -216,7 +216,7 @@ static const char *transfer(struct play *play, struct play_fault *fault)
         sim_cluster_input(&play->cluster, node, &in);
     }
     play_hit(fault, asked);
-    active_fault_observe(&fault->active, SIGN_CONFIRMED, !asked);
+    active_fault_observe(&fault->active, EFFECT_CONFIRMED, !asked);
     return NULL;
 }
 
@@ -227,7 +227,7 @@ static const char *end_others(struct play *play, struct play_fault *fault)
             continue;
         if (fault->active.spec->verb == VERB_UNDO)
             fault->active.regions = play->faults[i].active.regions;
-        active_fault_observe(&fault->active, SIGN_ENDED, true);
+        active_fault_observe(&fault->active, EFFECT_ENDED, true);
         play_fault_end(play, &play->faults[i]);
     }
     return NULL;
@@ -236,8 +236,8 @@ static const char *end_others(struct play *play, struct play_fault *fault)
 static const char *resume_nodes(struct play *play, struct play_fault *fault)
 {
     end_others(play, fault);
-    active_fault_observe(&fault->active, SIGN_RUNNING, true);
-    return fault->active.signs & SIGN_ENDED ? NULL : "it is not paused";
+    active_fault_observe(&fault->active, EFFECT_RUNNING, true);
+    return fault->active.effects & EFFECT_ENDED ? NULL : "it is not paused";
 }
 
 static const char *start_nodes(struct play *play, struct play_fault *fault)
@@ -252,7 +252,7 @@ static const char *start_nodes(struct play *play, struct play_fault *fault)
         start(play, node);
         all_run &= play->cluster.nodes[node].core && !active_faults_paused(&play->active, node);
     }
-    active_fault_observe(&fault->active, SIGN_RUNNING, all_run);
+    active_fault_observe(&fault->active, EFFECT_RUNNING, all_run);
     return NULL;
 }
 
@@ -290,7 +290,7 @@ static const char *heal_all(struct play *play, struct play_fault *fault)
 struct play_verb {
     /* Acts at the fault's beginning and at each step. Returns NULL, or why it cannot begin. */
     const char *(*act)(struct play *play, struct play_fault *fault);
-    /* Reports the signs of a verb that acts through the wanted state. */
+    /* Reports the effects of a verb that acts through the wanted state. */
     void (*observe)(struct play *play, struct play_fault *fault, uint32_t node);
     const char *refusal;
 };
@@ -446,7 +446,7 @@ static void close_record(struct play *play, struct play_fault *fault)
 static void close_when_done(struct play *play, struct play_fault *fault)
 {
     const struct active_fault *active = &fault->active;
-    if (active->spec->verb == VERB_LEADER_TRANSFER && !(active->signs & SIGN_CONFIRMED) &&
+    if (active->spec->verb == VERB_LEADER_TRANSFER && !(active->effects & EFFECT_CONFIRMED) &&
         now_of(play) < active->began_ns + ORDER_MS_MAX * ms)
         schedule(play, fault, ORDER_AGAIN_MS * ms, EVENT_FAULT_STEP, 0);
     else if (active->held == 0)
@@ -514,7 +514,7 @@ void play_fault_release(struct play *play, struct play_fault *fault, uint32_t no
 {
     if (!release(play, fault, node))
         return;
-    active_fault_observe(&fault->active, SIGN_RESTARTED | SIGN_RUNNING, true);
+    active_fault_observe(&fault->active, EFFECT_RESTARTED | EFFECT_RUNNING, true);
     if (!fault->active.lasts)
         close_when_done(play, fault);
     apply(play);

@@ -69,7 +69,7 @@ def play(cluster, fault, draw):
 
 class Ledger(unittest.TestCase):
     def compare_outage(self, lines, report):
-        """The switch sees a request between its start and its end, so these bounds hold on any machine."""
+        """The load balancer sees a request between its start and its end, so these bounds hold on any machine."""
         bad = [line for line in lines if line.region is None]
         self.assertEqual((report["users"]["good"], report["users"]["bad"]), (len(lines) - len(bad), len(bad)))
         began, ended = [line.began for line in bad] or [0], [line.ended for line in bad] or [0]

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""A service under `tidemark up`: the life of its copies, and where the switch sends their users."""
+"""A service under `tidemark up`: the life of its instances, and where the load balancer sends their users."""
 
 import json
 import re
@@ -210,7 +210,7 @@ class Routing(unittest.TestCase):
             for strike, mend in ("kill", "restart"), ("pause", "resume"):
                 cluster.act(USA, strike)
                 self.assertIsNone(cluster.visit("/status/201", timeout=0.2))
-                wait_until("the switch has counted it", lambda: cluster.copy(USA)["bad"] > cluster.copy(USA)["good"])
+                wait_until("the load balancer has counted it", lambda: cluster.copy(USA)["bad"] > cluster.copy(USA)["good"])
                 cluster.act(USA, mend)
                 self.assertEqual(cluster.visit(), USA)
             self.assertEqual(cluster.about(USA)["seen"], ["/status/200", "/status/200", "/about"])

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The switch as a proxy: what it passes on, and how it counts each request."""
+"""The load balancer as a proxy: what it passes on, and how it counts each request."""
 
 import gzip
 import random

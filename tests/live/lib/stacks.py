@@ -39,7 +39,7 @@ class Stacks(Cluster):
         wait_until(f"the copy in {region} has {members}", lambda: members.items() <= self.copy(region).items())
 
     def about(self, region):
-        """Asks a copy past the switch."""
+        """Asks an instance past the load balancer."""
         return json.loads(Client(None, int(self.copy(region)["address"].rpartition(":")[2])).http("GET", "/about")[2])
 
     def visit(self, path="/status/200", headers=None, **options):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A service for the tests of the switch. It uses only the standard library, so that it starts quickly. Its arguments
+"""A service for the tests of the load balancer. It uses only the standard library, so that it starts quickly. Its arguments
 are habits: `slow`, `deaf` (to SIGTERM), `tidy` (it needs a moment to end) and `parent` (of a daemon)."""
 
 import http.client
@@ -83,7 +83,7 @@ class Service(BaseHTTPRequestHandler):
         self.close_connection = True
 
     def on_stall(self):
-        """Like /raw, but then waits until the switch closes."""
+        """Like /raw, but then waits until the load balancer closes."""
         self.on_raw()
         self.rfile.read()
 

@@ -31,7 +31,7 @@ BREAKER_OPEN_S = 0.7
 @dataclasses.dataclass
 class Traits:
     service: bool = False
-    crosses: bool = True  # after a failed call it tries the other Region; a service may leave that to the switch
+    crosses: bool = True  # after a failed call it tries the other Region; a service may leave that to the load balancer
     # The styles.
     breaker: int = 0  # so many failures reach the users before a circuit breaker opens
     hedge_s: float = 0  # after this time, the same request also goes to the other Region

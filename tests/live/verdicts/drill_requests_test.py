@@ -183,7 +183,7 @@ class Schedule(Runs):
 
     @unittest.skipUnless(HAPROXY, "needs HAProxy")
     def test_an_overload_of_tidemark_fails_no_request(self):
-        """HAProxy is faster than the switch, so only Tidemark could keep requests waiting."""
+        """HAProxy is faster than the load balancer, so only Tidemark could keep requests waiting."""
         (self.folder / "proxy.cfg").write_text("global\n maxconn 4000\nfrontend a\n mode http\n timeout client 1m\n"
                                                ' bind "127.0.0.1:$PORT"\n http-request return status 200\n')
         words = self.scenario({"requests": "GET /", "rate": 500000}, [{"for": "2s"}], f"{HAPROXY} -db -f proxy.cfg")

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* What a report says of a service's users. A case draws two Regions over time, with a character
- * for each half second: one line for the switch's requests and events, and one for the requests to
- * DynamoDB. */
+ * for each half second: one line for the load balancer's requests and events, and one for the
+ * requests to DynamoDB. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -19,9 +19,9 @@
 #define ZERO_NS (100 * STEP_NS)
 #define NO_OVERLAP "!both_wrote !move_untried !move_unended"
 
-/* By enum user_kind and by enum switch_kind. Beside these, ! begins a fault that lasts. */
+/* By enum user_kind and by enum balancer_kind. Beside these, ! begins a fault that lasts. */
 static const char request_letters[USER_KIND_COUNT + 1] = "g4^5x#lw.";
-static const char event_letters[SWITCH_KIND_COUNT + 1] = "pfHU+-RDudc";
+static const char event_letters[BALANCER_KIND_COUNT + 1] = "pfHU+-RDudc";
 
 static const struct drawing {
     const char *notes; /* the policy is `manual` if they have that word, or nobody_moved */
@@ -193,9 +193,9 @@ static void draw(struct evidence *evidence, const struct drawing *drawing, uint8
         *evidence_fault(evidence) = (struct evidence_fault){
             .verb = VERB_PROCESS_KILL, .regions = 1u << region, .from_ns = at_ns};
     else if (strchr(event_letters, user) != NULL)
-        switch_log_add(&evidence->switch_log,
-                       (enum switch_kind)(strchr(event_letters, user) - event_letters), region,
-                       at_ns);
+        balancer_log_add(&evidence->balancer_log,
+                         (enum balancer_kind)(strchr(event_letters, user) - event_letters), region,
+                         at_ns);
     else if (user != ' ')
         add_request(&evidence->operations,
                     (enum user_kind)(strchr(request_letters, user) - request_letters), region,
@@ -217,7 +217,8 @@ static void read_scenario(struct scenario *scenario)
 static void begin(struct evidence *evidence, const struct scenario *scenario)
 {
     evidence_init(evidence, scenario);
-    evidence->operations = (struct operation_log){OPERATIONS_OF_SWITCH, .stopped_ns = 2 * ZERO_NS};
+    evidence->operations =
+        (struct operation_log){OPERATIONS_OF_BALANCER, .stopped_ns = 2 * ZERO_NS};
     evidence->tally.promised = 1;
     evidence->ongoing = true;
 }
@@ -251,7 +252,7 @@ static void each_drawing_is_told_as_it_was(void **state)
 }
 
 /* For 60 s, 20,000 requests a second come. The first Region fails from 10.5 s, and is drained at
- * 12.5 s. The switch has merged these requests when the load ends. */
+ * 12.5 s. The load balancer has merged these requests when the load ends. */
 static void merged_requests_still_explain_a_failover(void **state)
 {
     (void)state;
@@ -283,17 +284,18 @@ static void merged_requests_still_explain_a_failover(void **state)
 static void a_full_log_forgets_checks_but_not_states(void **state)
 {
     (void)state;
-    struct switch_log log cleanup(switch_log_deinit) = {0}, recent cleanup(switch_log_deinit) = {0};
-    switch_log_add(&log, SWITCH_UNHEALTHY, 1, 0);
-    for (uint64_t at_ns = 1; at_ns <= SWITCH_EVENTS_MAX; at_ns++)
-        switch_log_add(&log, SWITCH_CHECK_PASSED, 0, at_ns);
-    assert_int_equal(log.count, SWITCH_EVENTS_MAX / 2 + 1);
-    assert_int_equal(log.forgotten_ns, SWITCH_EVENTS_MAX / 2 + 1);
-    switch_log_copy(&log, SWITCH_EVENTS_MAX, &recent);
+    struct balancer_log log cleanup(balancer_log_deinit) = {0},
+                            recent cleanup(balancer_log_deinit) = {0};
+    balancer_log_add(&log, BALANCER_UNHEALTHY, 1, 0);
+    for (uint64_t at_ns = 1; at_ns <= BALANCER_EVENTS_MAX; at_ns++)
+        balancer_log_add(&log, BALANCER_CHECK_PASSED, 0, at_ns);
+    assert_int_equal(log.count, BALANCER_EVENTS_MAX / 2 + 1);
+    assert_int_equal(log.forgotten_ns, BALANCER_EVENTS_MAX / 2 + 1);
+    balancer_log_copy(&log, BALANCER_EVENTS_MAX, &recent);
     assert_int_equal(recent.forgotten_ns, 0);
     assert_int_equal(recent.count, 2);
-    assert_int_equal(recent.events[0].kind, SWITCH_UNHEALTHY);
-    assert_int_equal(recent.events[1].at_ns, SWITCH_EVENTS_MAX);
+    assert_int_equal(recent.events[0].kind, BALANCER_UNHEALTHY);
+    assert_int_equal(recent.events[1].at_ns, BALANCER_EVENTS_MAX);
 }
 
 int main(void)

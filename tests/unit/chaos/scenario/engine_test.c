@@ -300,7 +300,7 @@ static void settling_has_a_bound_for_each_cause(void **state)
     }
 }
 
-static void an_effect_needs_every_sign_of_its_verb(void **state)
+static void a_fault_needs_every_effect_of_its_verb(void **state)
 {
     (void)state;
     for (uint8_t verb = 0; verb < SCENARIO_VERB_COUNT; verb++) {
@@ -308,10 +308,10 @@ static void an_effect_needs_every_sign_of_its_verb(void **state)
         assert_int_equal(active_fault_had_effect(&unseen), verb == VERB_HEAL_ALL);
     }
     struct active_fault wipe = {.spec = &(struct scenario_fault){.verb = VERB_DISK_WIPE}};
-    active_fault_observe(&wipe, SIGN_STOPPED | SIGN_CONFIRMED, true);
-    active_fault_observe(&wipe, SIGN_HIT, false);
+    active_fault_observe(&wipe, EFFECT_STOPPED | EFFECT_CONFIRMED, true);
+    active_fault_observe(&wipe, EFFECT_HIT, false);
     assert_false(active_fault_had_effect(&wipe));
-    active_fault_observe(&wipe, SIGN_HIT, true);
+    active_fault_observe(&wipe, EFFECT_HIT, true);
     assert_true(active_fault_had_effect(&wipe));
 }
 
@@ -331,7 +331,7 @@ int main(void)
         cmocka_unit_test(a_program_may_converge_within_a_phase),
         cmocka_unit_test(a_failed_run_heals_and_does_not_settle),
         cmocka_unit_test(settling_has_a_bound_for_each_cause),
-        cmocka_unit_test(an_effect_needs_every_sign_of_its_verb),
+        cmocka_unit_test(a_fault_needs_every_effect_of_its_verb),
     };
     return cmocka_run_group_tests(tests, NULL, tear_down);
 }

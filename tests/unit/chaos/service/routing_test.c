@@ -188,7 +188,7 @@ struct client {
     uint64_t number;
 };
 
-/* Sends a request as the switch would. Returns whether it has worked. */
+/* Sends a request as the load balancer would. Returns whether it has worked. */
 static bool send_request(struct routing *routing, enum style style, struct client *client,
                          uint64_t *fresh, uint64_t ms)
 {

@@ -101,7 +101,7 @@ static void assert_prevents_pass(struct gap gap, enum scenario_metric metric)
         scenario_metric_is_of_homes(metric) || metric == METRIC_TAKEOVER ? "{}" : NULL;
     made.scenario.cluster.functions.count = 1;
     made.scenario.service.regions = scenario_never_measured(&made.scenario, metric) != NULL;
-    made.evidence.operations.source = metric == METRIC_FAILOVER ? OPERATIONS_OF_SWITCH : 0;
+    made.evidence.operations.source = metric == METRIC_FAILOVER ? OPERATIONS_OF_BALANCER : 0;
     gaps_add(&made.evidence.gaps, &made.evidence.arena, gap);
     judge(&made);
     assert_int_equal(made.outcome.expects[0].result, THRESHOLD_UNKNOWN);

@@ -21,7 +21,7 @@ enum { NONE = -1, STEPS_MAX = 32 };
 static const struct drawing {
     const char *about;
     /* #: a stop, which ends unless it fills the line; p: a pause; l: another fault; r: a change of
-     * routing; m: a stop, by whose time the switch has moved all users */
+     * routing; m: a stop, by whose time the load balancer has moved all users */
     const char *disturbances;
     /* o: a success; x: a failure; 4: a rejection; u: unfinished. Each takes 0.1 s, and a second
      * more for each - that follows it. */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The names of the switch's requests, and which names are shared. */
+/* The names of the load balancer's requests, and which names are shared. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -60,7 +60,7 @@ static void a_redirect_keeps_only_its_path(void **state)
 static void paths_beyond_the_limit_share_the_name_of_rare_ones(void **state)
 {
     (void)state;
-    struct operation_log log cleanup(operation_log_deinit) = {.source = OPERATIONS_OF_SWITCH};
+    struct operation_log log cleanup(operation_log_deinit) = {.source = OPERATIONS_OF_BALANCER};
     struct buf name cleanup(buf_deinit) = {0};
     struct arena arena cleanup(arena_deinit) = {0};
     struct naming naming;
@@ -88,7 +88,7 @@ static struct operation add(struct operation_log *log, const char *name,
 static void rare_routes_share_a_name_and_usual_rejections_succeed(void **state)
 {
     (void)state;
-    struct operation_log log cleanup(operation_log_deinit) = {.source = OPERATIONS_OF_SWITCH};
+    struct operation_log log cleanup(operation_log_deinit) = {.source = OPERATIONS_OF_BALANCER};
     struct arena arena cleanup(arena_deinit) = {0};
     struct naming naming;
     add(&log, "GET /carts", OPERATION_OK, CALM_NS, 2);
@@ -111,7 +111,7 @@ static void rare_routes_share_a_name_and_usual_rejections_succeed(void **state)
 static void the_rarest_of_too_many_names_are_shared(void **state)
 {
     (void)state;
-    for (uint8_t source = OPERATIONS_OF_SWITCH; source <= OPERATIONS_OF_PROGRAM; source++) {
+    for (uint8_t source = OPERATIONS_OF_BALANCER; source <= OPERATIONS_OF_PROGRAM; source++) {
         struct operation_log log cleanup(operation_log_deinit) = {.source = source};
         struct arena arena cleanup(arena_deinit) = {0};
         struct naming naming;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The switch's log stays small under a long load, and keeps what the failover time needs. */
+/* The load balancer's log stays small under a long load, and keeps what the failover time needs. */
 
 #include <setjmp.h>
 #include <stdarg.h>

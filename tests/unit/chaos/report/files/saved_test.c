@@ -490,7 +490,7 @@ static void check_saved_requests(bool users_report)
     evidence_init(&evidence, &scenario);
     evidence.scenario_text = yaml;
     struct operation_log *log = &evidence.operations, reported = {.source = OPERATIONS_OF_PROGRAM};
-    log->source = OPERATIONS_OF_SWITCH;
+    log->source = OPERATIONS_OF_BALANCER;
     for (uint64_t i = 1; i <= 5; i++) {
         struct operation row = operation_make(OPERATION_OK, i, i, 0);
         user_request_set_kind(log, i % 2 ? USER_CLIENT_ERROR : USER_GOOD, i % 2 ? 404 : 302, &row);

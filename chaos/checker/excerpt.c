@@ -136,7 +136,7 @@ static bool may_lag(const struct history_op *read, const struct versions_item *i
            (item->modes & VERSIONS_STRONG && !read->strong);
 }
 
-/* If a deletion that no answer named may explain the absence, the read proves nothing. It is then
+/* If a deletion that no response named may explain the absence, the read proves nothing. It is then
  * left out, by false, unless it may be stale and so bounds the staleness. */
 static bool name_absence(const struct cutter *cutter, struct history_op *read, uint64_t *ret)
 {

@@ -4,7 +4,7 @@
 
 /* The faults of commands such as `tidemark link cut`. They are in the same list as those of verbs,
  * so they overlap, end and are reported by the same rules. A route changes the cluster itself, as
- * its answer has to tell the result, and names here the fault that it has begun or ended.
+ * its response has to tell the result, and names here the fault that it has begun or ended.
  *
  * A command's fault has one Region or link, and a fixed id such as `command:link.cut:A:B`. A
  * command that ends its fault also ends all others of that kind on that part. Those with further

@@ -276,27 +276,27 @@ static void take_split(struct fault_target *target, int status, const json_t *bo
         fault->hits[target->index].now =
             (uint64_t)json_get_integer(body, target->topic == TOPIC_CUT ? "split" : "shards");
     else if (status == 0)
-        fault_note(fault, "%s gave no answer: it may have split ranges or not",
+        fault_note(fault, "%s gave no response: it may have split ranges or not",
                    target->region->name);
     else
         fault_note(fault, "%s refuses: %s", target->region->name,
                    json_get_text_or(body, "error", ""));
 }
 
-static void on_answer(void *context, const struct http_answer *answer)
+static void on_response(void *context, const struct http_answer *response)
 {
     struct fault_target *target = context;
     enum topic topic = target->topic;
     target->request = NULL;
-    bool refused = topic == TOPIC_SPLIT && answer->status >= 400 && answer->status < 500;
+    bool refused = topic == TOPIC_SPLIT && response->status >= 400 && response->status < 500;
     /* A repeated request would halve the ranges again. */
-    bool final = topic == TOPIC_CUT && answer->status < 500;
-    if (answer->status != 200 && !refused && !final) {
+    bool final = topic == TOPIC_CUT && response->status < 500;
+    if (response->status != 200 && !refused && !final) {
         target->retry_ns = inject_now(target->inject) + RETRY_MS * NS_PER_MS;
         return;
     }
     json_t *body cleanup(json_release) =
-        json_loadb((const char *)answer->body.at, answer->body.len, 0, NULL);
+        json_loadb((const char *)response->body.at, response->body.len, 0, NULL);
     if (topic == TOPIC_CLOCK) {
         take_clock(target, body);
     } else if (topic == TOPIC_ZONES) {
@@ -306,7 +306,7 @@ static void on_answer(void *context, const struct http_answer *answer)
     } else if (topic < TOPIC_RULES) {
         take_setting(target, body);
     } else if (topic == TOPIC_SPLIT || topic == TOPIC_CUT) {
-        take_split(target, answer->status, body);
+        take_split(target, response->status, body);
     } else if (topic == TOPIC_RULES) {
         take_hits(target, json_object_get(body, "faults"));
         take_hits(target, json_object_get(body, "ended"));
@@ -334,7 +334,7 @@ static void ask(struct fault_target *target, enum topic topic, const char *path,
                                      .body = text == NULL ? BYTES_NONE : bytes_text(text)};
     target->topic = topic;
     target->asked_version = topic < TOPIC_COUNT ? target->version[topic] : 0;
-    target->request = region_call_send(target->region, call, on_answer, target);
+    target->request = region_call_send(target->region, call, on_response, target);
     json_decref(body);
 }
 

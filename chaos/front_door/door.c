@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A call meets the rules of client.block and door_degrade.h twice: door_call_admit decides about
- * its request, and give about its answer. Every call ends in call_answer, call_fail or
+ * its request, and give about its response. Every call ends in call_answer, call_fail or
  * call_withhold, which write its row of the journal. */
 
 #include "chaos/front_door/door.h"
@@ -15,7 +15,7 @@
 #include "conflict/base/plant.h"
 #include "region/api/harness/faults.h"
 
-/* A request or an answer that would be held beyond these limits is dropped. */
+/* A request or a response that would be held beyond these limits is dropped. */
 enum { HELD_MAX = 10000, HELD_BYTES_MAX = 256 * 1024 * 1024 };
 enum { AWAITING_MAX = 10000 };   /* requests that wait for their Region to start; more get a 503 */
 enum { HALF_CLOSED_MAX = 1024 }; /* a quarter of the door's connections */
@@ -50,10 +50,10 @@ static void call_end(struct door_call *call)
         list_remove(&call->arrival.link);
         call->door->awaiting_count--;
     }
-    if (call->answer != NULL) {
-        call->door->held_bytes -= call->answer->http.body.len;
-        arena_deinit(&call->answer->arena);
-        free(call->answer);
+    if (call->response != NULL) {
+        call->door->held_bytes -= call->response->http.body.len;
+        arena_deinit(&call->response->arena);
+        free(call->response);
     }
     buf_deinit(&call->record.outline);
     list_remove(&call->link);
@@ -67,11 +67,11 @@ static void call_give_up(struct door_call *call)
     door_record_leave(&call->record);
 }
 
-/* The client gets no answer, whatever the Region has said. */
-static void call_withhold(struct door_call *call, const struct http_answer *answer)
+/* The client gets no response, whatever the Region has said. */
+static void call_withhold(struct door_call *call, const struct http_answer *response)
 {
     call_give_up(call);
-    door_call_record(call, answer);
+    door_call_record(call, response);
     door_forward_cancel(call);
     exchange_abort(call->exchange);
     call_end(call);
@@ -80,36 +80,36 @@ static void call_withhold(struct door_call *call, const struct http_answer *answ
 void door_call_drop(struct door_call *call)
 {
     const struct http_answer none = {.sent = door_forward_is_sent(call)};
-    call_withhold(call, call->answer != NULL ? &call->answer->http : &none);
+    call_withhold(call, call->response != NULL ? &call->response->http : &none);
 }
 
-static void call_answer(struct door_call *call, const struct http_answer *answer)
+static void call_response(struct door_call *call, const struct http_answer *response)
 {
-    bool has_room = exchange_has_room(call->exchange, answer->body.len);
+    bool has_room = exchange_has_room(call->exchange, response->body.len);
     if (!has_room || exchange_abandoned(call->exchange))
         call_give_up(call);
-    struct bytes body = door_call_record(call, answer);
+    struct bytes body = door_call_record(call, response);
     struct door_guest *guest = door_guest_of(call->exchange);
     if (guest != NULL)
-        guest->tail = door_record_tail(answer);
+        guest->tail = door_record_tail(response);
     if (call->record.kept)
         exchange_mark(call->exchange, call->record.row.start_ns);
     if (has_room)
-        door_forward_answer(call, answer, body);
+        door_forward_response(call, response, body);
     else
-        door_route_answer(
-            &call->door->route, call->exchange, API_UNAVAILABLE,
-            "The front door holds too many unread answers. The request may have been carried out.");
+        door_route_response(&call->door->route, call->exchange, API_UNAVAILABLE,
+                            "The front door holds too many unread responses. The request may have "
+                            "been carried out.");
     call_end(call);
 }
 
 /* Sends a fault's error in place of the Region's response, which the client thus never gets. */
-static void call_fail(struct door_call *call, const struct http_answer *answer)
+static void call_fail(struct door_call *call, const struct http_answer *response)
 {
-    if (answer->status != 0 || exchange_abandoned(call->exchange))
+    if (response->status != 0 || exchange_abandoned(call->exchange))
         call_give_up(call);
     call->record.row.status = (uint16_t)api_error_status(door_degrade_error(call));
-    door_call_record(call, answer);
+    door_call_record(call, response);
     door_degrade_send_error(call);
     call_end(call);
 }
@@ -118,7 +118,7 @@ static void call_fail(struct door_call *call, const struct http_answer *answer)
 
 /* What the rules do now to `answer`, or with NULL to the request. Holding it would take `bytes`
  * more memory. */
-static enum faults_verdict meet_rules(struct door_call *call, const struct http_answer *answer,
+static enum faults_verdict meet_rules(struct door_call *call, const struct http_answer *response,
                                       size_t bytes)
 {
     struct door *door = call->door;
@@ -128,9 +128,10 @@ static enum faults_verdict meet_rules(struct door_call *call, const struct http_
     if (verdict == FAULTS_PASS && call->record.hit && call->region->state == REGION_PAUSED)
         verdict = FAULTS_HOLD; /* a cache stands still with its Region */
     if (verdict == FAULTS_PASS && call->degraded != NULL)
-        verdict = answer != NULL ? door_degrade_response(call, answer) : door_degrade_request(call);
+        verdict =
+            response != NULL ? door_degrade_response(call, response) : door_degrade_request(call);
     if (verdict == FAULTS_PASS && call->crossing != NULL)
-        verdict = door_crossing_meet(call, answer != NULL);
+        verdict = door_crossing_meet(call, response != NULL);
     if (verdict != FAULTS_HOLD)
         return verdict;
     if (door->held_count == HELD_MAX || door->held_bytes + bytes > HELD_BYTES_MAX ||
@@ -141,42 +142,42 @@ static enum faults_verdict meet_rules(struct door_call *call, const struct http_
     return FAULTS_HOLD;
 }
 
-static void keep_answer(struct door_call *call, const struct http_answer *answer)
+static void keep_response(struct door_call *call, const struct http_answer *response)
 {
-    struct held_answer *copy = xmalloc(sizeof(*copy));
+    struct held_response *copy = xmalloc(sizeof(*copy));
     arena_init(&copy->arena);
-    copy->http = *answer;
-    copy->http.body = bytes_copy(&copy->arena, answer->body);
-    copy->http.headers = arena_array(&copy->arena, struct http_header, answer->header_count);
-    for (uint32_t i = 0; i < answer->header_count; i++) {
-        copy->http.headers[i].name = bytes_copy(&copy->arena, answer->headers[i].name);
-        copy->http.headers[i].value = bytes_copy(&copy->arena, answer->headers[i].value);
+    copy->http = *response;
+    copy->http.body = bytes_copy(&copy->arena, response->body);
+    copy->http.headers = arena_array(&copy->arena, struct http_header, response->header_count);
+    for (uint32_t i = 0; i < response->header_count; i++) {
+        copy->http.headers[i].name = bytes_copy(&copy->arena, response->headers[i].name);
+        copy->http.headers[i].value = bytes_copy(&copy->arena, response->headers[i].value);
     }
-    call->answer = copy;
-    call->door->held_bytes += answer->body.len;
+    call->response = copy;
+    call->door->held_bytes += response->body.len;
 }
 
-static void give(struct door_call *call, const struct http_answer *answer)
+static void give(struct door_call *call, const struct http_answer *response)
 {
-    size_t bytes = call->answer == NULL ? answer->body.len : 0;
-    enum faults_verdict verdict = meet_rules(call, answer, bytes);
+    size_t bytes = call->response == NULL ? response->body.len : 0;
+    enum faults_verdict verdict = meet_rules(call, response, bytes);
     call->awaits_turn = verdict == FAULTS_PASS && !exchange_gone(call->exchange) &&
                         exchange_await_turn(call->exchange);
     if (call->awaits_turn)
         verdict = call->door->held_bytes + bytes > HELD_BYTES_MAX ? FAULTS_DROP : FAULTS_HOLD;
     if (verdict == FAULTS_PASS && call->degraded != NULL && door_degrade_error(call) != API_OK)
-        call_fail(call, answer);
+        call_fail(call, response);
     else if (verdict == FAULTS_PASS)
-        call_answer(call, answer);
+        call_response(call, response);
     else if (verdict == FAULTS_DROP)
-        call_withhold(call, answer);
-    else if (call->answer == NULL)
-        keep_answer(call, answer);
+        call_withhold(call, response);
+    else if (call->response == NULL)
+        keep_response(call, response);
 }
 
 void door_call_give(struct door_call *call)
 {
-    give(call, &call->answer->http);
+    give(call, &call->response->http);
 }
 
 static void on_turn(void *context, struct exchange *exchange)
@@ -185,17 +186,17 @@ static void on_turn(void *context, struct exchange *exchange)
     door_call_give(exchange_user(exchange));
 }
 
-static void on_answer(void *context, const struct http_answer *answer)
+static void on_response(void *context, const struct http_answer *response)
 {
     struct door_call *call = context;
     call->stream = NULL;
     call->pooled = NULL;
-    if (answer->status == 0) {
-        call_withhold(call, answer);
+    if (response->status == 0) {
+        call_withhold(call, response);
     } else if (call->attempt == NULL) {
-        give(call, answer);
+        give(call, response);
     } else {
-        keep_answer(call, answer);
+        keep_response(call, response);
         door_try_answered(call->attempt);
     }
 }
@@ -204,12 +205,12 @@ void door_call_admit(struct door_call *call)
 {
     enum faults_verdict verdict = meet_rules(call, NULL, 0);
     if (verdict == FAULTS_PASS && call->record.hit) {
-        call_answer(call, &(struct http_answer){.status = 200, .sent = true});
+        call_response(call, &(struct http_answer){.status = 200, .sent = true});
     } else if (verdict == FAULTS_PASS && call->degraded != NULL &&
                door_degrade_skips_region(call)) {
         give(call, &(struct http_answer){.sent = false});
     } else if (verdict == FAULTS_PASS && call->region->process != NULL) {
-        door_forward(call, on_answer);
+        door_forward(call, on_response);
         door_share_check(call);
     } else if (verdict != FAULTS_HOLD) {
         door_call_drop(call);
@@ -254,7 +255,7 @@ static void on_request(void *context, struct exchange *exchange)
     struct door *door = context;
     if (door->route.cluster->resetting) {
         if (!backlog_add(&door->backlog, exchange))
-            door_route_answer(&door->route, exchange, API_UNAVAILABLE, RESET_MESSAGE);
+            door_route_response(&door->route, exchange, API_UNAVAILABLE, RESET_MESSAGE);
         return;
     }
     bool assumed = false;
@@ -355,7 +356,7 @@ void door_suspend(struct door *door)
         if (call->degraded != NULL && door_degrade_has_stalled(call))
             exchange_abort(call->exchange);
         else
-            door_route_answer(&door->route, call->exchange, API_UNAVAILABLE, RESET_MESSAGE);
+            door_route_response(&door->route, call->exchange, API_UNAVAILABLE, RESET_MESSAGE);
         call_end(call);
     }
     door_degrade_clear(door);

@@ -4,7 +4,7 @@
 
 /* The front door: one port for all regions. SDKs take one endpoint for a service and sign for a
  * region, so the signature says which region a request is for, else the Host, else it is the first
- * region and the answer says so. Request and answer pass unchanged; under --auth
+ * region and the response says so. Request and answer pass unchanged; under --auth
  * the door adds what the Region needs to verify the signature (region/api/client_proof.h). A region
  * that the cluster lacks is started, and its requests wait for it. A dead region drops the
  * connection and a paused one hangs, as they would without the door.
@@ -41,7 +41,7 @@ void door_search_for_ids(struct door *door);
 const struct attempts *door_attempts(const struct door *door);
 /* The reason of the first TLS handshake that failed. NULL: none has. */
 const char *door_handshake_failure(const struct door *door);
-/* Lends `visit` a row for each request that is under way, as if it ended now without an answer. */
+/* Lends `visit` a row for each request that is under way, as if it ended now without a response. */
 void door_visit_under_way(const struct door *door, uint64_t now_ns,
                           void (*visit)(void *context, const struct journal_row *row),
                           void *context);

@@ -19,7 +19,7 @@ void door_release(struct door *door, const struct region_process *region)
     list_each_of(struct door_call, call, &door->calls) {
         if (!call->held || call->region != region)
             continue;
-        if (call->answer != NULL)
+        if (call->response != NULL)
             door_call_give(call);
         else
             door_call_admit(call);

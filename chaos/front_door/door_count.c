@@ -46,12 +46,12 @@ static struct subject subject_of(const struct door_counter *counter, const struc
     return subject;
 }
 
-/* Stands in for the tail of a refusal. An answer that is no JSON was long enough to be compressed,
+/* Stands in for the tail of a refusal. A response that is no JSON was long enough to be compressed,
  * as that of a failed condition is if it carries the item. */
-static void read_refusal(struct bytes answer, struct arena *arena, struct journal_row *row,
+static void read_refusal(struct bytes response, struct arena *arena, struct journal_row *row,
                          struct tail *tail)
 {
-    json_t *body cleanup(json_release) = large_json_read_answer(answer);
+    json_t *body cleanup(json_release) = large_json_read_answer(response);
     const char *type = "", *message = "";
     json_unpack(body, "{s?s, s?s, s?s}", "__type", &type, "message", &message, "Message", &message);
     const char *name = strchr(type, '#');
@@ -72,7 +72,7 @@ static bool grade(const struct door_counter *counter, const struct door_seen *se
     struct tail tail = {0};
     struct arena arena cleanup(arena_deinit) = {0};
     if (!tail_decode(seen->tail, &arena, &tail) && row.status == 400)
-        read_refusal(seen->answer, &arena, &row, &tail);
+        read_refusal(seen->response, &arena, &row, &tail);
     const struct subject subject = subject_of(counter, seen, &tail);
     const struct quality quality =
         quality_of(&row, &tail,
@@ -98,7 +98,7 @@ static void note_deletion(const struct door_counter *counter, const struct door_
         traffic_forget_table(counter->traffic, seen->region, targets.at[0].table);
 }
 
-/* Status 200 is also the answer to a batch whose statements have all failed, and to a transaction
+/* Status 200 is also the response to a batch whose statements have all failed, and to a transaction
  * that only checks conditions. */
 static bool has_succeeded(const struct door_seen *seen)
 {

@@ -60,7 +60,7 @@ static bool drops_packets(const struct cluster_link *link)
 static void on_timer(uv_timer_t *timer)
 {
     struct door_call *call = timer->data;
-    if (call->answer != NULL)
+    if (call->response != NULL)
         door_call_give(call);
     else
         door_call_admit(call);

@@ -189,7 +189,8 @@ static enum faults_verdict meet_delay(struct door_call *call)
     return uv_is_active((uv_handle_t *)&drawn->timer) ? FAULTS_HOLD : FAULTS_PASS;
 }
 
-enum faults_verdict door_degrade_response(struct door_call *call, const struct http_answer *answer)
+enum faults_verdict door_degrade_response(struct door_call *call,
+                                          const struct http_answer *response)
 {
     struct degraded_call *drawn = call->degraded;
     enum faults_verdict verdict = call->region->process == NULL ? FAULTS_DROP : meet_delay(call);
@@ -200,7 +201,7 @@ enum faults_verdict door_degrade_response(struct door_call *call, const struct h
     if (find_rule(call->door, call->region, drawn->effect_id) == NULL)
         return FAULTS_DROP;
     if (!drawn->head_sent)
-        door_forward_head(call, answer);
+        door_forward_head(call, response);
     drawn->head_sent = true;
     return FAULTS_HOLD;
 }
@@ -208,7 +209,8 @@ enum faults_verdict door_degrade_response(struct door_call *call, const struct h
 void door_degrade_drop_responses(struct door *door, const struct region_process *region)
 {
     list_each_of(struct door_call, call, &door->calls)
-        if (call->region == region && call->degraded != NULL && call->held && call->answer != NULL)
+        if (call->region == region && call->degraded != NULL && call->held &&
+            call->response != NULL)
             door_call_drop(call);
 }
 
@@ -231,5 +233,5 @@ void door_degrade_send_error(struct door_call *call)
     if (call->degraded->html && door_guest_of(call->exchange) == NULL)
         exchange_respond(call->exchange, api_error_status(error), &type, 1, bytes_text(page));
     else
-        door_route_answer(&call->door->route, call->exchange, error, faults_error_text(error));
+        door_route_response(&call->door->route, call->exchange, error, faults_error_text(error));
 }

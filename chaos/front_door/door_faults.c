@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Chooses the fault of each try, and leads the try through the stages of door_internal.h. The door
- * itself loses answers, delays writes and reports crashes. It asks the Region for the faults that
- * change an answer. */
+ * itself loses responses, delays writes and reports crashes. It asks the Region for the faults that
+ * change a response. */
 
 #include "chaos/front_door/door_faults.h"
 
@@ -49,7 +49,7 @@ static bool rule_matches(const struct door_rule *rule, const struct door_try *at
             op_set_has(&rule->operations, attempt->seen.operation));
 }
 
-/* Only the answer tells whether a kind fits. So a call counts from its start, and settle_rules
+/* Only the response tells whether a kind fits. So a call counts from its start, and settle_rules
  * takes it back. */
 static void choose_rule(struct door_faults *faults, struct door_try *attempt)
 {
@@ -182,7 +182,7 @@ static enum op_strike strike_of(const struct door_try *attempt)
     return strikes[attempt->fault];
 }
 
-static bool strikes_answer(struct door_try *attempt, enum request_fault kind)
+static bool strikes_response(struct door_try *attempt, enum request_fault kind)
 {
     if (attempt->fault != kind || !fits(attempt, kind))
         return false;
@@ -190,12 +190,12 @@ static bool strikes_answer(struct door_try *attempt, enum request_fault kind)
     return true;
 }
 
-static bool loses_answer(struct door_faults *faults, struct door_try *attempt)
+static bool loses_response(struct door_faults *faults, struct door_try *attempt)
 {
     if (!faults->run.story.wide || attempt->seen.call == NULL || !attempt->seen.writes)
-        return strikes_answer(attempt, REQUEST_LOST_ANSWER);
-    bool spared = !door_followup_answer(&faults->trace, &attempt->seen) && attempt->step != NULL;
-    if (spared || !strikes_answer(attempt, REQUEST_LOST_ANSWER))
+        return strikes_response(attempt, REQUEST_LOST_ANSWER);
+    bool spared = !door_followup_response(&faults->trace, &attempt->seen) && attempt->step != NULL;
+    if (spared || !strikes_response(attempt, REQUEST_LOST_ANSWER))
         return false;
     door_followup_expect_retry(&faults->trace, &attempt->seen);
     return true;
@@ -261,14 +261,14 @@ static bool pass_stage(struct door_try *attempt)
             loop_task_cancel(&attempt->resume);
         return attempt->overtaken == 0;
     case DOOR_CRASHED:
-        if (exchange_abandoned(call->exchange) || !strikes_answer(attempt, REQUEST_CRASH))
+        if (exchange_abandoned(call->exchange) || !strikes_response(attempt, REQUEST_CRASH))
             return true;
         crash(call);
         return false;
     case DOOR_OVER:
-        if (strikes_answer(attempt, REQUEST_FAILED_AFTER_WRITE))
+        if (strikes_response(attempt, REQUEST_FAILED_AFTER_WRITE))
             fail_try(faults, attempt);
-        if (loses_answer(faults, attempt))
+        if (loses_response(faults, attempt))
             door_call_drop(call);
         else
             door_call_give(call);
@@ -317,8 +317,8 @@ void door_try_begin(struct door_call *call)
 void door_try_answered(struct door_try *attempt)
 {
     struct door_call *call = attempt->call;
-    door_trace_answer(&call->door->faults.trace, &attempt->seen,
-                      door_record_tail(&call->answer->http), &call->answer->arena);
+    door_trace_response(&call->door->faults.trace, &attempt->seen,
+                        door_record_tail(&call->response->http), &call->response->arena);
     if (call->door->faults.in_run)
         door_writes_note(&call->door->faults.writes, &call->door->faults.trace, &attempt->seen,
                          call->door->route.cluster);

@@ -15,7 +15,7 @@ struct door_run {
     /* The kinds that the search may try. The Regions prepare for them, and call.fits may leave out
      * all others. */
     unsigned kinds;
-    /* A step of the kind `crash` has struck. The door withholds the answer, and closes the
+    /* A step of the kind `crash` has struck. The door withholds the response, and closes the
      * connection only after the client has. */
     void (*crash)(void *context);
     void *context;

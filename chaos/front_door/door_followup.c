@@ -13,9 +13,9 @@ enum expected {
     KEY,        /* of an item that was given back */
     PAGE,       /* of a shape: its newest page that was cut */
     OLDER_PAGE, /* of such a place: the one before */
-    RETRY,      /* of a place whose answer was lost: itself */
+    RETRY,      /* of a place whose response was lost: itself */
     REPETITION, /* of the body of such a call, and of its shape and first item */
-    STREAK,     /* of a shape and an item: the count of its lost answers in a row */
+    STREAK,     /* of a shape and an item: the count of its lost responses in a row */
     RETRIES     /* of a shape, and of 0 for all: their count */
 };
 
@@ -145,7 +145,7 @@ void door_followup_expect(struct door_trace *trace, const struct trace_try *atte
         expect_page(trace, attempt);
 }
 
-/* ---- Lost answers ---- */
+/* ---- Lost responses ---- */
 
 /* A program's own loop may put the time into each body, so the item counts as well. */
 static void hash_repetition(const struct trace_try *attempt, uint64_t ret[2])
@@ -207,7 +207,7 @@ static bool end_streaks(struct door_trace *trace, const struct trace_try *attemp
 }
 
 /* While an SDK has a retry to make, an equal call is another one. It is spared all the same. */
-bool door_followup_answer(struct door_trace *trace, const struct trace_try *attempt)
+bool door_followup_response(struct door_trace *trace, const struct trace_try *attempt)
 {
     uint64_t hashes[2];
     if (attempt->index > 0) {

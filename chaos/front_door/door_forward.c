@@ -56,7 +56,7 @@ static void expect_input(struct door *door, struct loop_spin *spin)
 }
 
 void door_forward(struct door_call *call,
-                  void (*done)(void *call, const struct http_answer *answer))
+                  void (*done)(void *call, const struct http_answer *response))
 {
     struct door *door = call->door;
     const struct http_request *request = exchange_request(call->exchange);
@@ -132,18 +132,18 @@ void door_forward_cancel(struct door_call *call)
 }
 
 /* Puts the headers for the client into door->headers, and returns their number. */
-static uint32_t choose_headers(struct door_call *call, const struct http_answer *answer,
+static uint32_t choose_headers(struct door_call *call, const struct http_answer *response,
                                char assumed[ASSUMED_LEN_MAX])
 {
-    struct http_header *headers = header_room(call->door, answer->header_count + 1);
+    struct http_header *headers = header_room(call->door, response->header_count + 1);
     uint32_t count = 0;
-    for (uint32_t i = 0; i < answer->header_count; i++) {
-        struct bytes name = answer->headers[i].name;
+    for (uint32_t i = 0; i < response->header_count; i++) {
+        struct bytes name = response->headers[i].name;
         if (bytes_is(name, TAIL_HEADER))
             continue;
-        /* An answer's encoding is of the bytes as they are. */
+        /* A response's encoding is of the bytes as they are. */
         if (!stays_behind(name) || bytes_is(name, "content-encoding"))
-            headers[count++] = answer->headers[i];
+            headers[count++] = response->headers[i];
     }
     if (call->assumed) {
         snprintf(assumed, ASSUMED_LEN_MAX, "%s (assumed)", call->region->name);
@@ -153,20 +153,20 @@ static uint32_t choose_headers(struct door_call *call, const struct http_answer 
     return count;
 }
 
-void door_forward_answer(struct door_call *call, const struct http_answer *answer,
-                         struct bytes body)
+void door_forward_response(struct door_call *call, const struct http_answer *response,
+                           struct bytes body)
 {
     char assumed[ASSUMED_LEN_MAX];
-    uint32_t count = choose_headers(call, answer, assumed);
+    uint32_t count = choose_headers(call, response, assumed);
     expect_input(call->door, &call->door->request_spin);
-    exchange_respond(call->exchange, answer->status, call->door->headers, count, body);
+    exchange_respond(call->exchange, response->status, call->door->headers, count, body);
 }
 
-void door_forward_head(struct door_call *call, const struct http_answer *answer)
+void door_forward_head(struct door_call *call, const struct http_answer *response)
 {
     char assumed[ASSUMED_LEN_MAX];
-    uint32_t count = choose_headers(call, answer, assumed);
-    size_t body_len = answer->body.len - door_record_tail(answer).len;
+    uint32_t count = choose_headers(call, response, assumed);
+    size_t body_len = response->body.len - door_record_tail(response).len;
     if (body_len > 0) /* else the head would be the whole response */
-        exchange_send_head(call->exchange, answer->status, call->door->headers, count, body_len);
+        exchange_send_head(call->exchange, response->status, call->door->headers, count, body_len);
 }

@@ -14,7 +14,7 @@ struct door_guest {
     enum {
         GUEST_PROGRAM, /* it asks for the user's program */
         GUEST_OWN,     /* it asks for itself, and counts as the table loader */
-        GUEST_HIT      /* a cache has the answer: the body is its tail, and no Region is asked */
+        GUEST_HIT      /* a cache has the response: the body is its tail, and no Region is asked */
     } kind;
     uint64_t began_ns; /* unless GUEST_OWN: when the program's call came */
     struct bytes tail; /* during client.done: the Region's, with all items that were named */
@@ -27,7 +27,7 @@ uint64_t door_guest_number(struct door *door);
 /* `operation` is one of DynamoDB's. client.done may come from within this call. */
 void door_enter(struct door *door, struct door_guest *guest, const char *operation,
                 struct bytes body);
-/* The connection has ended, and its last answer may not have reached the program. */
+/* The connection has ended, and its last response may not have reached the program. */
 void door_guest_untold(struct door *door, uint64_t connection);
 
 #endif

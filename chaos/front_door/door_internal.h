@@ -33,7 +33,7 @@ enum door_stage {
     DOOR_AFTER,      /* until the replicas have its writes */
     DOOR_OVERTAKING, /* until the late writes of its items have arrived */
     DOOR_CRASHED,    /* until the program is dead */
-    DOOR_OVER        /* door.c has its answer */
+    DOOR_OVER        /* door.c has its response */
 };
 
 /* One request of the program, also of the control plane, and also while the run is paused. */
@@ -92,7 +92,7 @@ struct door {
     struct faults *blocks;   /* by the index of the Region */
     struct list half_closed; /* calls whose clients have closed their sending side, oldest first */
     uint32_t call_count, held_count, awaiting_count, half_closed_count;
-    uint64_t held_bytes;          /* of answers */
+    uint64_t held_bytes;          /* of responses */
     char word[DOOR_WORD_LEN + 2]; /* with its digits; no NUL */
     struct http_header *headers;  /* scratch of one call */
     uint32_t header_cap;
@@ -113,15 +113,15 @@ struct door_call {
     struct exchange *exchange;
     struct region_process *region;
     bool assumed;        /* the request named no Region */
-    bool held;           /* by a fault, or as a paused hit: its answer, or else its request */
+    bool held;           /* by a fault, or as a paused hit: its response, or else its request */
     bool awaits_arrival; /* its Region was started on demand, and does not serve yet */
-    bool awaits_turn;    /* its answer is behind another on a pipelined connection */
+    bool awaits_turn;    /* its response is behind another on a pipelined connection */
     bool disconnected;   /* by the door; the call goes on without its client */
     struct cluster_wait arrival;
-    struct mux_request *stream; /* one of these two while the Region's answer is awaited */
+    struct mux_request *stream; /* one of these two while the Region's response is awaited */
     struct client_request *pooled;
     struct list half_closed; /* in the door's list, or empty */
-    struct held_answer *answer;
+    struct held_response *response;
     struct degraded_call *degraded; /* NULL: no rule of door_degrade.h has hit it */
     struct crossing *crossing;      /* NULL unless it comes from another Region */
     struct door_record record;
@@ -129,7 +129,7 @@ struct door_call {
     enum op_strike strike;    /* to ask the Region for */
 };
 
-struct held_answer {
+struct held_response {
     struct http_answer http;
     struct arena arena;
 };
@@ -148,17 +148,17 @@ void door_call_drop(struct door_call *call);
 /* Sends the request to its Region, once. `done` comes later, and must clear `stream` and `pooled`.
  */
 void door_forward(struct door_call *call,
-                  void (*done)(void *call, const struct http_answer *answer));
+                  void (*done)(void *call, const struct http_answer *response));
 /* The Region may have seen the request, and has not answered. */
 bool door_forward_is_sent(const struct door_call *call);
 /* It is sent, or about to be, or in a short line before a paused Region. */
 bool door_forward_is_under_way(const struct door_call *call);
 void door_forward_cancel(struct door_call *call);
 /* Answers the exchange. */
-void door_forward_answer(struct door_call *call, const struct http_answer *answer,
-                         struct bytes body);
+void door_forward_response(struct door_call *call, const struct http_answer *response,
+                           struct bytes body);
 /* Sends only the head of the response. The exchange can then only be aborted. */
-void door_forward_head(struct door_call *call, const struct http_answer *answer);
+void door_forward_head(struct door_call *call, const struct http_answer *response);
 
 /* ---- door_degrade.c ---- */
 
@@ -172,7 +172,8 @@ enum faults_verdict door_degrade_request(const struct door_call *call);
 /* Whether it gets its error without being carried out. */
 bool door_degrade_skips_region(const struct door_call *call);
 /* May start the delay, which ends in door_call_give, or send the head of a stalled response. */
-enum faults_verdict door_degrade_response(struct door_call *call, const struct http_answer *answer);
+enum faults_verdict door_degrade_response(struct door_call *call,
+                                          const struct http_answer *response);
 bool door_degrade_has_stalled(const struct door_call *call);
 /* The error that replaces its response, or API_OK. */
 enum api_error door_degrade_error(const struct door_call *call);
@@ -207,8 +208,8 @@ void door_share_check(const struct door_call *call);
 
 /* ---- door_observer.c ---- */
 
-/* Ends the call's record, and tells the observer. Returns the answer's body without its tail. */
-struct bytes door_call_record(struct door_call *call, const struct http_answer *answer);
+/* Ends the call's record, and tells the observer. Returns the response's body without its tail. */
+struct bytes door_call_record(struct door_call *call, const struct http_answer *response);
 
 /* ---- door_guest.c ---- */
 
@@ -231,7 +232,7 @@ void door_try_answered(struct door_try *attempt);
 void door_try_end(struct door_try *attempt);
 /* Ends a wait, and leads the try to its next stage. It may have ended when this returns. */
 void door_try_go_on(struct door_try *attempt);
-/* attempt->fault has changed the call or its answer. Tells the trace, the rule and the journal.
+/* attempt->fault has changed the call or its response. Tells the trace, the rule and the journal.
  * `detail` is as in struct call, and is copied. A second call only replaces the detail. */
 void door_try_struck(struct door_try *attempt, const char *detail);
 

@@ -16,7 +16,7 @@
 #include "region/api/json/json.h"
 #include "region/item/key.h"
 
-enum { ANSWER_MS_MAX = 5000, NS_PER_MS = 1000000 };
+enum { RESPONSE_MS_MAX = 5000, NS_PER_MS = 1000000 };
 enum { LATE_ITEMS_MAX = 10000 }; /* that are remembered; an older one still arrives late */
 
 struct late_item {
@@ -63,7 +63,7 @@ static void put_json(struct region_calls *calls, struct region_process *region, 
 {
     char *body cleanup(text_release) = json_dumps(json, JSON_COMPACT);
     region_call(calls, region,
-                (struct region_call){path, ANSWER_MS_MAX, .put = true, .body = bytes_text(body)},
+                (struct region_call){path, RESPONSE_MS_MAX, .put = true, .body = bytes_text(body)},
                 take);
 }
 
@@ -257,11 +257,11 @@ static void choose_late(struct delivery *delivery)
 /* ---- Delivering the others ---- */
 
 static void take_receipt(void *context, struct region_process *region,
-                         const struct http_answer *answer)
+                         const struct http_answer *response)
 {
     struct delivery *delivery = context;
     (void)region;
-    delivery->failed |= answer->status != 200;
+    delivery->failed |= response->status != 200;
 }
 
 /* Leads the try on. After a failure, its next stage waits for the logs. */
@@ -286,8 +286,8 @@ static void deliver(void *context)
             buf_append_prefixed(&body, bytes_text(item->write.table));
             buf_append_prefixed(&body, delivery->rows[i]);
         }
-        const struct region_call call = {"/tidemark/replication-early", ANSWER_MS_MAX, .put = true,
-                                         .body = buf_view(&body)};
+        const struct region_call call = {"/tidemark/replication-early", RESPONSE_MS_MAX,
+                                         .put = true, .body = buf_view(&body)};
         if (body.len > 0)
             region_call(&delivery->calls, region, call, take_receipt);
     }
@@ -296,11 +296,11 @@ static void deliver(void *context)
 }
 
 static void take_rows(void *context, struct region_process *region,
-                      const struct http_answer *answer)
+                      const struct http_answer *response)
 {
     struct delivery *delivery = context;
-    struct bytes rest = answer->status == 200 ? answer->body : BYTES_NONE, row;
-    take_receipt(delivery, region, answer);
+    struct bytes rest = response->status == 200 ? response->body : BYTES_NONE, row;
+    take_receipt(delivery, region, response);
     for (uint32_t i = 0; i < delivery->items.count && bytes_take_prefixed(&rest, &row); i++)
         if (row.len > 0)
             delivery->rows[i] = bytes_copy(&delivery->arena, row);

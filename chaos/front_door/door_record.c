@@ -111,11 +111,11 @@ void door_record_leave(struct door_record *record)
 }
 
 static enum op_outcome outcome_without_tail(const struct door_record *record,
-                                            const struct http_answer *answer)
+                                            const struct http_answer *response)
 {
-    if (record->detail == OP_DETAIL_NONE && answer->status == 200)
+    if (record->detail == OP_DETAIL_NONE && response->status == 200)
         return OP_OUTCOME_DONE;
-    if (!answer->sent || (answer->status >= 400 && answer->status < 500))
+    if (!response->sent || (response->status >= 400 && response->status < 500))
         return OP_OUTCOME_NOT_DONE;
     return OP_OUTCOME_UNKNOWN;
 }
@@ -155,7 +155,7 @@ static void count_attempt(struct door_recorder *recorder, const struct journal_r
 
 /* Counting a failure reads the request. The journal then gets the same outline. */
 static void count_row(struct door_recorder *recorder, struct door_record *record,
-                      const struct http_request *request, struct bytes answer, struct bytes tail)
+                      const struct http_request *request, struct bytes response, struct bytes tail)
 {
     if (!record->to_count)
         return;
@@ -166,7 +166,7 @@ static void count_row(struct door_recorder *recorder, struct door_record *record
     }
     count_attempt(recorder, &record->row);
     door_count(&recorder->counter,
-               &(struct door_seen){&record->row, record->region_index, body, answer, tail});
+               &(struct door_seen){&record->row, record->region_index, body, response, tail});
     record->to_count = false;
 }
 
@@ -260,30 +260,30 @@ static void write_row(struct door_recorder *recorder, struct journal_row *row,
     row->outline = BYTES_NONE;
 }
 
-struct bytes door_record_tail(const struct http_answer *answer)
+struct bytes door_record_tail(const struct http_answer *response)
 {
-    struct bytes body = answer->body;
-    size_t len = leading_number(http_answer_header(answer, TAIL_HEADER), body.len + 1);
+    struct bytes body = response->body;
+    size_t len = leading_number(http_answer_header(response, TAIL_HEADER), body.len + 1);
     return len > 0 && len <= body.len ? bytes_make(body.at + body.len - len, len) : BYTES_NONE;
 }
 
 struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
-                             const struct exchange *exchange, const struct http_answer *answer)
+                             const struct exchange *exchange, const struct http_answer *response)
 {
-    struct bytes tail = record->detail == OP_DETAIL_NONE ? BYTES_NONE : door_record_tail(answer);
-    struct bytes body = bytes_make(answer->body.at, answer->body.len - tail.len);
+    struct bytes tail = record->detail == OP_DETAIL_NONE ? BYTES_NONE : door_record_tail(response);
+    struct bytes body = bytes_make(response->body.at, response->body.len - tail.len);
     const struct http_request *request = exchange_request(exchange);
-    if (record->hit && answer->status == 200)
+    if (record->hit && response->status == 200)
         tail = request->body;
     struct tail_head head;
     struct bytes rest = tail;
     if (!tail_take_head(&rest, &head)) {
         head = (struct tail_head){.kind = OP_KIND_COUNT,
-                                  .outcome = outcome_without_tail(record, answer)};
+                                  .outcome = outcome_without_tail(record, response)};
         tail = BYTES_NONE;
     }
     if (record->row.status == 0) /* else a fault has replaced the response */
-        record->row.status = (uint16_t)answer->status;
+        record->row.status = (uint16_t)response->status;
     end_row(&record->row, request, &head);
     count_row(recorder, record, request, body, tail);
     if (record->kept) /* the body of a hit is no request */

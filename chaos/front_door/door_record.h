@@ -26,7 +26,7 @@ struct door_counter {
 struct door_seen {
     const struct journal_row *row;
     uint32_t region;
-    struct bytes request, answer, tail;
+    struct bytes request, response, tail;
 };
 
 void door_count(const struct door_counter *counter, const struct door_seen *seen);
@@ -65,16 +65,17 @@ void door_record_begin(struct door_recorder *recorder, const struct exchange *ex
                        uint16_t region, uint32_t region_index, struct door_record *ret);
 /* The client has given up, or the door is about to close its connection. */
 void door_record_leave(struct door_record *record);
-/* Counts a request now whose client has left, though its row must wait for the Region's answer. */
+/* Counts a request now whose client has left, though its row must wait for the Region's response.
+ */
 void door_record_count_early(struct door_recorder *recorder, struct door_record *record,
                              const struct exchange *exchange);
-/* Empty if the answer has none. */
-struct bytes door_record_tail(const struct http_answer *answer);
+/* Empty if the response has none. */
+struct bytes door_record_tail(const struct http_answer *response);
 /* Writes the row, while the exchange is still there. `answer` has status 0 if none came. Returns
  * its body without the tail. */
 struct bytes door_record_end(struct door_recorder *recorder, struct door_record *record,
-                             const struct exchange *exchange, const struct http_answer *answer);
-/* The row of a request that is under way, as if it ended now without an answer. It borrows from
+                             const struct exchange *exchange, const struct http_answer *response);
+/* The row of a request that is under way, as if it ended now without a response. It borrows from
  * the request, the recorder and `room`. */
 struct journal_row door_record_so_far(const struct door_recorder *recorder,
                                       const struct door_record *record,

@@ -45,8 +45,8 @@ static void note_table(struct door_region_trace *regions, struct trace *trace,
     write_singles(regions, trace);
 }
 
-void door_region_trace_answer(struct door_region_trace *regions, struct trace *trace,
-                              struct trace_try *attempt, uint32_t part_count)
+void door_region_trace_response(struct door_region_trace *regions, struct trace *trace,
+                                struct trace_try *attempt, uint32_t part_count)
 {
     if (attempt->operation == OP_KIND_COUNT || !quality_is_about_items(attempt->operation))
         return;

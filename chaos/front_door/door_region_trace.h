@@ -20,8 +20,8 @@ void door_region_trace_deinit(struct door_region_trace *regions);
 void door_region_trace_request(struct door_region_trace *regions, struct trace *trace,
                                const struct trace_try *attempt, uint64_t now_ns);
 /* `part_count`: of the transaction that it has written; else 0. */
-void door_region_trace_answer(struct door_region_trace *regions, struct trace *trace,
-                              struct trace_try *attempt, uint32_t part_count);
+void door_region_trace_response(struct door_region_trace *regions, struct trace *trace,
+                                struct trace_try *attempt, uint32_t part_count);
 /* The try ends, and its Region is dead or the door fails all tries of its call. */
 void door_region_trace_dead(struct door_region_trace *regions, const struct trace *trace,
                             const struct trace_try *attempt, uint64_t now_ns);

@@ -3,7 +3,7 @@
  * numbers follow the order of the logs, and no write is under way when the Region is killed.
  *
  *   a write     [hold all later writes] -> the Region -> hold only those that stay -> keep step
- *   torn        the same, and then -> sample -> kill -> wipe, before the client has the answer
+ *   torn        the same, and then -> sample -> kill -> wipe, before the client has the response
  *   a loss      sample -> kill -> [wipe], before the request is passed on
  *
  * A turn goes on if its client leaves. Only the timer begins the next turn after one has ended, so
@@ -23,11 +23,11 @@
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
-enum { HOLD_ANSWER_MS_MAX = 2000, NS_PER_MS = 1000000 };
+enum { HOLD_RESPONSE_MS_MAX = 2000, NS_PER_MS = 1000000 };
 
 enum turn_state {
     TURN_NONE,
-    TURN_WRITING,  /* until the Region's answer */
+    TURN_WRITING,  /* until the Region's response */
     TURN_SETTLING, /* until the Region has the new hold, and the released writes have arrived */
     TURN_LOSING
 };
@@ -139,7 +139,7 @@ static void check_process(struct turns *turns)
 }
 
 static void tell_hold(struct turns *turns, bool later,
-                      void (*done)(void *context, const struct http_answer *answer))
+                      void (*done)(void *context, const struct http_answer *response))
 {
     json_t *list = json_array();
     json_t *root cleanup(json_release) = json_pack("{s:o, s:b}", "writes", list, "later", later);
@@ -147,8 +147,8 @@ static void tell_hold(struct turns *turns, bool later,
         if (!turns->hold.at[i].released)
             door_step_name(&turns->hold.at[i].write, list);
     char *body cleanup(text_release) = json_dumps(root, JSON_COMPACT);
-    const struct region_call call = {"/tidemark/replication-hold", HOLD_ANSWER_MS_MAX, .put = true,
-                                     .body = bytes_text(body)};
+    const struct region_call call = {"/tidemark/replication-hold", HOLD_RESPONSE_MS_MAX,
+                                     .put = true, .body = bytes_text(body)};
     turns->told = later || json_array_size(list) > 0;
     turns->request = region_call_send(turns->region, call, done, turns);
 }
@@ -242,11 +242,11 @@ static void await_released(struct door_regions *regions, const struct region_pro
     free(released);
 }
 
-static void on_released(void *context, const struct http_answer *answer)
+static void on_released(void *context, const struct http_answer *response)
 {
     struct turns *turns = context;
     turns->request = NULL;
-    turns->told |= answer->status == 0; /* the timer tries again */
+    turns->told |= response->status == 0; /* the timer tries again */
     await_released(turns->regions, turns->region, &turns->hold, on_settled, turns);
 }
 
@@ -266,11 +266,11 @@ static bool is_numbered(const struct door_try *attempt)
     return !attempt->call->door->faults.in_run || attempt->seen.call != NULL;
 }
 
-static void on_held(void *context, const struct http_answer *answer)
+static void on_held(void *context, const struct http_answer *response)
 {
     struct turns *turns = context;
     turns->request = NULL;
-    turns->holds_later = answer->status == 200;
+    turns->holds_later = response->status == 200;
     if (turns->owner != NULL)
         door_try_go_on(turns->owner);
     else
@@ -362,7 +362,7 @@ static uint32_t note_writes(struct turns *turns, struct door_try *attempt, struc
     turns->write_count += own > 0 && is_numbered(attempt);
     bool can_tear = seen->tail.head.kind == OP_TRANSACT_WRITE_ITEMS && first + own == hold->count;
     uint32_t parts = can_tear ? transact_count_parts(own) : 0;
-    door_region_trace_answer(&turns->regions->trace, trace_of(turns->regions), seen, parts);
+    door_region_trace_response(&turns->regions->trace, trace_of(turns->regions), seen, parts);
     return parts;
 }
 

@@ -42,25 +42,25 @@ static bool is_for_other_service(const struct http_request *request)
                : target.len > 0 || http_request_header(request, "amz-sdk-invocation-id").len > 0;
 }
 
-/* ---- Our own answers ---- */
+/* ---- Our own responses ---- */
 
 /* Without an error, an empty one. */
-void door_route_answer(struct door_route *route, struct exchange *exchange, enum api_error error,
-                       const char *message)
+void door_route_response(struct door_route *route, struct exchange *exchange, enum api_error error,
+                         const char *message)
 {
     struct buf body cleanup(buf_deinit) = {0}, scratch cleanup(buf_deinit) = {0};
-    struct api_answer answer;
+    struct api_answer response;
     if (error != API_OK)
         api_respond_error(error, message, &body);
     struct bytes view = buf_view(&body);
-    api_finish(error, BYTES_NONE, uv_hrtime(), ++route->answers, &view, &scratch, &answer);
+    api_finish(error, BYTES_NONE, uv_hrtime(), ++route->answers, &view, &scratch, &response);
     struct http_header headers[3 + CORS_HEADERS_MAX] = {
         {bytes_literal("content-type"), bytes_literal("application/x-amz-json-1.0")},
-        {bytes_literal("x-amzn-requestid"), bytes_text(answer.request_id)},
-        {bytes_literal("x-amz-crc32"), bytes_text(answer.crc32)},
+        {bytes_literal("x-amzn-requestid"), bytes_text(response.request_id)},
+        {bytes_literal("x-amz-crc32"), bytes_text(response.crc32)},
     };
     uint32_t count = 3 + cors_headers(exchange_request(exchange), headers + 3);
-    exchange_respond(exchange, answer.status, headers, count, view);
+    exchange_respond(exchange, response.status, headers, count, view);
 }
 
 static void answer_self(struct door_route *route, struct exchange *exchange, enum api_error error,
@@ -68,7 +68,7 @@ static void answer_self(struct door_route *route, struct exchange *exchange, enu
 {
     if (error != API_OK)
         door_record_refusal(route->recorder, exchange, error, message);
-    door_route_answer(route, exchange, error, message);
+    door_route_response(route, exchange, error, message);
 }
 
 void door_route_refuse_starting(struct door_route *route, struct exchange *exchange,
@@ -80,7 +80,7 @@ void door_route_refuse_starting(struct door_route *route, struct exchange *excha
              region->state == REGION_DEAD ? "its process has ended; see the log of `tidemark up`"
                                           : "is still starting; try again shortly");
     door_record_end(route->recorder, record, exchange, &unsent);
-    door_route_answer(route, exchange, API_UNAVAILABLE, message);
+    door_route_response(route, exchange, API_UNAVAILABLE, message);
 }
 
 void door_route_refuse(struct door_route *route, int status, struct buf *body,
@@ -236,7 +236,7 @@ static void refuse_service(struct door_route *route, struct exchange *exchange)
         json_decref(error);
         exchange_respond(exchange, 400, headers, array_len(headers), buf_view(&body));
     } else {
-        door_route_answer(route, exchange, API_UNKNOWN_OPERATION, text);
+        door_route_response(route, exchange, API_UNKNOWN_OPERATION, text);
     }
 }
 

@@ -12,16 +12,16 @@
 struct door_route {
     struct cluster *cluster;
     struct door_recorder *recorder;
-    uint64_t answers; /* numbers the request ids of our own answers */
+    uint64_t answers; /* numbers the request ids of our own responses */
     bool placeholder_logged;
 };
 
 /* NULL: the exchange is answered. *ret_assumed: the request names no Region. */
 struct region_process *door_route(struct door_route *route, struct exchange *exchange,
                                   bool *ret_assumed);
-/* The door's own answer, in DynamoDB's format. The request gets no row of the journal by it. */
-void door_route_answer(struct door_route *route, struct exchange *exchange, enum api_error error,
-                       const char *message);
+/* The door's own response, in DynamoDB's format. The request gets no row of the journal by it. */
+void door_route_response(struct door_route *route, struct exchange *exchange, enum api_error error,
+                         const char *message);
 /* Answers with a 503 a request whose Region was started on demand and does not serve. Ends its
  * record. */
 void door_route_refuse_starting(struct door_route *route, struct exchange *exchange,

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The replicas are asked while the write is on its way to them. Each answers in the round in which
- * the write becomes visible, so a wait takes little longer than replication itself. */
+/* The replicas are asked while the write is on its way to them. Each responses in the round in
+ * which the write becomes visible, so a wait takes little longer than replication itself. */
 
 #include "chaos/front_door/door_step.h"
 
@@ -62,12 +62,12 @@ bool door_step_reaches(const struct item_write *write, const struct region_proce
     return is_awaited(write, region, &(uint64_t){0});
 }
 
-static void take_answer(void *context, struct region_process *region,
-                        const struct http_answer *answer)
+static void take_response(void *context, struct region_process *region,
+                          const struct http_answer *response)
 {
     const struct step_wait *wait = context;
     *wait->lagging &= ~(UINT32_C(1) << region->index);
-    *wait->lagging |= (uint32_t)answer->timed_out << region->index;
+    *wait->lagging |= (uint32_t)response->timed_out << region->index;
 }
 
 static void ask(struct step_wait *wait, struct region_process *region,
@@ -86,7 +86,7 @@ static void ask(struct step_wait *wait, struct region_process *region,
     region_call(&wait->calls, region,
                 (struct region_call){"/tidemark/replication-wait", delay_ms + limit_ms, .put = true,
                                      .body = bytes_text(body)},
-                take_answer);
+                take_response);
 }
 
 static void finish(void *context)

@@ -454,8 +454,8 @@ static void note_try(struct door_trace *trace, const struct trace_try *attempt)
         }
 }
 
-void door_trace_answer(struct door_trace *trace, struct trace_try *attempt, struct bytes tail,
-                       struct arena *arena)
+void door_trace_response(struct door_trace *trace, struct trace_try *attempt, struct bytes tail,
+                         struct arena *arena)
 {
     attempt->served = true;
     tail_decode(tail, arena, &attempt->tail);

@@ -6,7 +6,7 @@
  * of a run (chaos/explore/trace.h).
  *
  * Requests with the same amz-sdk-invocation-id are tries of one call. A request without that header
- * is a retry if the same request has last ended without an answer, or with an error that SDKs
+ * is a retry if the same request has last ended without a response, or with an error that SDKs
  * retry. */
 
 #include "chaos/front_door/call_name.h"
@@ -18,7 +18,7 @@ struct door_trace {
     struct arena texts;
     bool has_streams;        /* GetRecords counts as a call on items */
     uint32_t calls_at_crash; /* when the program was killed; 0: it was not */
-    /* A struck call that has written, and whose client has had no answer; its body. Or NULL. */
+    /* A struck call that has written, and whose client has had no response; its body. Or NULL. */
     struct call *untold;
     json_t *untold_body;
     json_t *sample_keys; /* an object: the names of tables -> the key of one item */
@@ -46,7 +46,7 @@ struct trace_try {
     bool opens;        /* it is the first try of a call on items, and is not paused */
     struct call *call; /* NULL: it is no try of a point */
     uint32_t index;    /* among the tries of that call */
-    /* One bit for each enum request_fault. Until the answer: the kinds that may fit. */
+    /* One bit for each enum request_fault. Until the response: the kinds that may fit. */
     unsigned fits;
     uint64_t identity;  /* the key in door_trace.open; 0: it is no request on items */
     uint64_t body_hash; /* of a write that is a try of a point */
@@ -54,7 +54,7 @@ struct trace_try {
     bool has_id;
     bool failed; /* as in struct call_try */
 
-    /* Of the Region's answer. */
+    /* Of the Region's response. */
     bool served, wrote;
     bool changed_value; /* by an update; a put or a deletion gives the same item each time */
     struct tail tail;   /* zero, with the outcome UNKNOWN, if none came */
@@ -69,9 +69,9 @@ void door_trace_request(struct door_trace *trace, const struct http_request *req
 /* The next request with its identity is a try of the same call. */
 void door_trace_expect_retry(struct door_trace *trace, const struct trace_try *attempt);
 /* The decoded tail borrows the bytes and the arena. */
-void door_trace_answer(struct door_trace *trace, struct trace_try *attempt, struct bytes tail,
-                       struct arena *arena);
-/* Also frees what the try holds. `told`: the client has got the Region's answer. */
+void door_trace_response(struct door_trace *trace, struct trace_try *attempt, struct bytes tail,
+                         struct arena *arena);
+/* Also frees what the try holds. `told`: the client has got the Region's response. */
 void door_trace_end(struct door_trace *trace, struct trace_try *attempt, bool told);
 
 /* Appends a sentence on the item that a stale read of several items has missed, if that is known.

@@ -20,7 +20,7 @@ struct joining {
     struct versions *versions;
     const struct history_op *ops;
     uint32_t *firsts; /* by operation: 1 + the first try of its call; 0: it has no earlier try */
-    bool *troubled;   /* by item: a write of it got no answer */
+    bool *troubled;   /* by item: a write of it got no response */
     struct moment *moments;
     size_t count;
 };
@@ -259,8 +259,8 @@ static void give_versions(struct joining *joining)
     }
 }
 
-/* Lets a try stand for its call if the client may have read its answer, although no try is known to
- * have succeeded. If that write is missing, it is doubtful. */
+/* Lets a try stand for its call if the client may have read its response, although no try is known
+ * to have succeeded. If that write is missing, it is doubtful. */
 static void acknowledge_perhaps(struct joining *joining, const struct call *call)
 {
     struct versions_entry *entries = joining->versions->at;
@@ -466,7 +466,7 @@ static uint32_t count_perhaps_resent(struct joining *joining)
     return count_distinct(starts, count);
 }
 
-/* Counts the writes whose answer may not have been read, and whose body was then sent again. */
+/* Counts the writes whose response may not have been read, and whose body was then sent again. */
 static uint32_t count_resent_after_reset(struct joining *joining)
 {
     const struct history_op *ops = joining->ops;

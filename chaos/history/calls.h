@@ -4,7 +4,7 @@
 
 /* What a program meant by its requests. A call is one write of one item, with all its tries. Two
  * tries belong to one call if they have one token, or else one id from the SDK. They also do if
- * their bodies are equal and the earlier one got no answer, at most 30 s before: then the program
+ * their bodies are equal and the earlier one got no response, at most 30 s before: then the program
  * has sent the write again itself.
  *
  * A call is acknowledged if any try is. That try may have changed nothing, because an earlier one

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A replica that is disassociated becomes a table with a new id. The tables that come from one
  * global table are a `family`, and they share the writes from before the split. Each write is
- * judged in one of them: in the table that its answer named, but for these cases.
+ * judged in one of them: in the table that its response named, but for these cases.
  *
  *   the named table                        the write is judged in
  *   lacks the write                        the relative that has it

@@ -53,7 +53,7 @@ struct final_removal { /* of a replica, while the table lived on elsewhere */
     bool disabled;  /* likewise, but its Region is disabled; this overrides `keyless` */
 };
 
-/* A copy of the table that is no survivor. Its numbers are those of its last answer. */
+/* A copy of the table that is no survivor. Its numbers are those of its last response. */
 enum final_holding {
     FINAL_LOST,
     FINAL_REMOVED,
@@ -99,7 +99,7 @@ struct final_state {
     const char *family;       /* the first id of its family (family.c); NULL: it has no relative */
     uint64_t seen_ns;         /* with `family`: when a Region last showed the table */
     struct final_keyless keyless;
-    /* By partition. None if the table is lost, or was strong in every answer. */
+    /* By partition. None if the table is lost, or was strong in every response. */
     struct final_log *logs;
     uint32_t log_count;
     struct final_numbers *numbers; /* by final_numbers_order; none in runs before release 0.5.0 */

@@ -79,13 +79,13 @@ static const char *reason_fault(const struct history_op *op)
     case HISTORY_REASON_COUNT:
         unreachable();
     }
-    return op->outcome == HISTORY_FAILED ? NULL : "an answer that is certain, and not failed";
+    return op->outcome == HISTORY_FAILED ? NULL : "a response that is certain, and not failed";
 }
 
 static const char *saw_fault(const struct history_op *op)
 {
     if (op->saw != HISTORY_SAW_NOTHING && !history_answered(op))
-        return "an operation without an answer that observed something";
+        return "an operation without a response that observed something";
     if (op->saw != HISTORY_SAW_LIST && op->list_count)
         return "a list that was not observed";
     if (op->saw == HISTORY_SAW_LIST && op->kind != HISTORY_READ && op->kind != HISTORY_SCAN &&

@@ -54,16 +54,16 @@
     X(FAILED, "failed")                                                                            \
     X(INFO, "info")
 
-/* Why an operation is not OK. CONDITION is an answer like any other, for it tells what was there.
+/* Why an operation is not OK. CONDITION is a response like any other, for it tells what was there.
  *
  *   CONDITION    ConditionalCheckFailedException                                  FAILED
  *   CONFLICT     ReplicatedWriteConflictException                                 FAILED
  *   THROTTLED    ProvisionedThroughputExceededException, ThrottlingException ...  FAILED
  *   REFUSED      no connection was made, or nothing of the request was sent       FAILED
- *   REJECTED     any other answer of status 4xx                                   FAILED
- *   SERVER       any answer of status 5xx                                         INFO
+ *   REJECTED     any other response of status 4xx                                   FAILED
+ *   SERVER       any response of status 5xx                                         INFO
  *   DISCONNECTED the connection broke after something was sent                    INFO
- *   TIMEOUT      no answer in time                                                INFO
+ *   TIMEOUT      no response in time                                                INFO
  *   UNFINISHED   the run ended first                                              INFO
  *
  * A read changes nothing, so it is FAILED for these last four too. */
@@ -80,7 +80,7 @@
     X(UNFINISHED, "unfinished")
 
 #define HISTORY_OBSERVATIONS(X)                                                                    \
-    X(NOTHING, "nothing") /* it did not ask, or got no answer */                                   \
+    X(NOTHING, "nothing") /* it did not ask, or got no response */                                 \
     X(ABSENT, "absent")   /* there was no item */                                                  \
     X(VALUE, "value")     /* history_op.value */                                                   \
     X(LIST, "list")       /* history_list() */
@@ -117,7 +117,7 @@ enum history_saw { HISTORY_OBSERVATIONS(HISTORY_ENUMERATOR_SAW) HISTORY_SAW_COUN
 
 struct history_op {
     /* intended_ns: when an open-loop workload meant to send it, at most invoke_ns; a closed loop
-     * repeats invoke_ns. return_ns: the answer, or the moment the client gave up; at least
+     * repeats invoke_ns. return_ns: the response, or the moment the client gave up; at least
      * invoke_ns. Checkers never take the return of an INFO for an end. */
     uint64_t intended_ns, invoke_ns, return_ns;
     uint64_t written;    /* see the kinds; 0 for those that write nothing, and for DELETE */
@@ -148,15 +148,15 @@ struct history_op {
     uint8_t action;                          /* enum history_action */
     uint8_t operation;                       /* of a program: 1 + the enum op_kind that it called */
     bool conditional : 1, transactional : 1; /* of a program's write */
-    bool abandoned : 1;                      /* the program left before the answer */
-    bool maybe_read : 1;                     /* it reset its connection after the whole answer */
+    bool abandoned : 1;                      /* the program left before the response */
+    bool maybe_read : 1;                     /* it reset its connection after the whole response */
     bool cached : 1;                         /* DAX answered, and the Region was not asked */
-    bool stale : 1;                          /* the Region has marked its answer as stale */
+    bool stale : 1;                          /* the Region has marked its response as stale */
     bool checks : 1;                         /* evidence from a ConditionCheck beside writes */
     bool of_many : 1;  /* an item of a page or a batch read; only samples tell them */
     bool partial : 1;  /* its batch left items or statements to be sent again */
     bool declined : 1; /* its batch has a statement that failed its condition, or was refused */
-    bool unsure : 1;   /* in an excerpt: it may have seen a deletion that no answer named */
+    bool unsure : 1;   /* in an excerpt: it may have seen a deletion that no response named */
     bool strong;       /* a read that asked for consistency */
     bool final;        /* part of the last look, after healing and settling */
     /* Evidence of a request that is not about items, such as a health check by DescribeTable. The
@@ -206,7 +206,7 @@ void history_deinit(struct history *history);
  * Returns its index, or HISTORY_FULL and adds nothing. Checks nothing else. */
 uint32_t history_append(struct history *history, const struct history_op *op, const uint64_t *list);
 /* For what was read from a file: NULL, or what no workload could have recorded, which would make a
- * checker's answer worthless. */
+ * checker's response worthless. */
 const char *history_op_fault(const struct history_op *op);
 
 static inline const uint64_t *history_list(const struct history *history,
@@ -225,7 +225,7 @@ const char *history_reason_text(enum history_reason reason);
 /* A deletion has no value by which a ledger row could name it. A hash of its version's text does
  * that instead; 0 for an empty text. */
 uint32_t history_stamp(struct bytes version);
-/* If so, a write without an answer may have been made in another Region than the one asked. */
+/* If so, a write without a response may have been made in another Region than the one asked. */
 bool history_has_forwards(const struct history *history);
 
 bool history_kind_writes(enum history_kind kind);
@@ -243,7 +243,7 @@ static inline bool history_answered(const struct history_op *op)
 {
     return op->outcome == HISTORY_OK || op->reason == HISTORY_REASON_CONDITION;
 }
-/* Good service: an answer, or a write conflict. */
+/* Good service: a response, or a write conflict. */
 static inline bool history_is_good(const struct history_op *op)
 {
     return history_answered(op) || op->reason == HISTORY_REASON_CONFLICT;

@@ -91,8 +91,8 @@ const struct lineage_item *lineage_find(const struct lineage *lineage, uint16_t 
 /* b is a, or was written over it, directly or not. Both WRITE. */
 bool lineage_descends(const struct lineage *lineage, uint32_t a, uint32_t b);
 /* Whether b stands on a: as above, or through absences and writes of unknown outcome. */
-enum lineage_answer { LINEAGE_NO, LINEAGE_MAYBE, LINEAGE_YES };
-enum lineage_answer lineage_stands_on(const struct lineage *lineage, uint32_t b, uint32_t a);
+enum lineage_response { LINEAGE_NO, LINEAGE_MAYBE, LINEAGE_YES };
+enum lineage_response lineage_stands_on(const struct lineage *lineage, uint32_t b, uint32_t a);
 /* The end of the branch that prevails from op on. */
 uint32_t lineage_end(const struct lineage *lineage, uint32_t op);
 /* Where the tree of a WRITE begins: of those that grow from absence, the one that prevails. */

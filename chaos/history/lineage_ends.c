@@ -3,7 +3,7 @@
  * the beginning of a tree, and stands on one of these:
  *
  *  - an absence, if that is what it found: the first one, or that of a deletion;
- *  - anything, if its answer did not come, which makes it a link.
+ *  - anything, if its response did not come, which makes it a link.
  *
  * So from a tree that ends in a deletion the way to the last value is open to all, and from one
  * that ends in a value only over a link: a write that was never answered, but was seen; or a
@@ -134,7 +134,7 @@ void lineage_settle_ends(struct lineage *lineage, struct lineage_item *item)
 
 /* ---- Who stands on whom ---- */
 
-enum lineage_answer lineage_stands_on(const struct lineage *lineage, uint32_t b, uint32_t a)
+enum lineage_response lineage_stands_on(const struct lineage *lineage, uint32_t b, uint32_t a)
 {
     if (lineage_descends(lineage, a, b))
         return LINEAGE_YES;

@@ -6,8 +6,8 @@
  * the program's history, `key` is the number of an item, and `written` and `value` are numbers of
  * versions.
  *
- * A version is `named` if the answer to its write is in the journal. The others were only seen.
- * They come from requests without an answer, from Time to Live, or from a Region's own port.
+ * A version is `named` if the response to its write is in the journal. The others were only seen.
+ * They come from requests without a response, from Time to Live, or from a Region's own port.
  *
  * chaos/history/journal/history.h fills this structure. check_lost_by_version adds the members
  * marked "judged". */
@@ -51,18 +51,18 @@ struct versions_item {
     bool read;        /* judged: the Regions were asked for its rows */
     bool absent;      /* judged: they have none */
     bool behind;      /* judged: as in struct item_reading */
-    bool may_hide;    /* judged: a try without an answer may have made a version that nobody saw */
+    bool may_hide;    /* judged: a try without a response may have made a version that nobody saw */
     bool has_unnamed; /* judged */
-    bool vanished;    /* judged: a deletion that no answer named has left no tombstone */
+    bool vanished;    /* judged: a deletion that no response named has left no tombstone */
     bool has_rpo;     /* judged: one of its versions may have reached no survivor */
 };
 
 struct versions_entry {
     struct version version;
-    uint64_t made_ns; /* if it is named: when the answer came, even if its client had left */
+    uint64_t made_ns; /* if it is named: when the response came, even if its client had left */
     uint32_t item;
     uint32_t op;     /* that wrote it if it is named; else the first that saw it, or NO_OP */
-    uint32_t parent; /* what it replaced; judged, if its answer names nothing */
+    uint32_t parent; /* what it replaced; judged, if its response names nothing */
     uint32_t life;   /* judged: see versions_order */
     /* These three are set by calls.h. */
     uint32_t maker; /* the try that made it, or NO_OP; inferred, if it is not named */
@@ -70,7 +70,7 @@ struct versions_entry {
     uint32_t twin;  /* another version that its call made */
     uint8_t mode;
     bool named, deletion;
-    bool told;    /* the door has given the answer that names it, if only to the table loader */
+    bool told;    /* the door has given the response that names it, if only to the table loader */
     bool guessed; /* calls.h: a try with another body may as well be its maker */
     bool call_succeeded; /* calls.h: some try of its call may have been acknowledged */
     bool kept;           /* judged: the item's last version is this one or descends from it */
@@ -204,7 +204,7 @@ static inline bool versions_is_strong(const struct versions *versions,
 {
     return versions->tables[item->table].modes & VERSIONS_STRONG;
 }
-/* Whether the item may have been deleted by a write that no answer named. */
+/* Whether the item may have been deleted by a write that no response named. */
 static inline bool versions_may_vanish(const struct versions *versions,
                                        const struct versions_item *item)
 {
@@ -238,7 +238,7 @@ struct versions_label versions_label(const struct history *history, uint16_t tab
 /* The number, or of a program's history the version. */
 struct versions_label versions_value_label(const struct history *history, uint64_t value);
 
-/* The table in which to judge a write whose answer named `table` (family.c). It may set
+/* The table in which to judge a write whose response named `table` (family.c). It may set
  * versions->writes_moved. */
 uint32_t family_choose_table(struct versions *versions, uint32_t table, uint32_t partition,
                              struct version version);

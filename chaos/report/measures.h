@@ -2,9 +2,9 @@
 #ifndef REPORT_MEASURES_H
 #define REPORT_MEASURES_H
 
-/* A history in numbers for people: how many operations of each kind came to what, how long answers
- * took, and both over time. An operation counts from the moment it was due, as in rto.h, and its
- * last look is not counted. Pure. */
+/* A history in numbers for people: how many operations of each kind came to what, how long
+ * responses took, and both over time. An operation counts from the moment it was due, as in rto.h,
+ * and its last look is not counted. Pure. */
 
 #include "chaos/checker/measure/outcome.h"
 #include "chaos/checker/recovery/rto.h"
@@ -13,13 +13,13 @@ enum { MEASURES_BUCKETS = 512 }; /* eight to each power of two of ns */
 
 struct measures_class {              /* one Region, one class of operations */
     uint64_t answered, failed, info; /* answered: as in rto.h, refusals by a condition included */
-    uint64_t p50_ns, p90_ns, p99_ns, p999_ns, max_ns; /* of answers */
+    uint64_t p50_ns, p90_ns, p99_ns, p999_ns, max_ns; /* of responses */
     uint32_t bucket[MEASURES_BUCKETS];
 };
 
 struct measures_bin {
     uint32_t answered, failed, info;
-    uint64_t p50_ns, p99_ns; /* 0: no answer */
+    uint64_t p50_ns, p99_ns; /* 0: no response */
 };
 
 struct measures {
@@ -28,7 +28,7 @@ struct measures {
     uint32_t bin_count;
     struct measures_bin *bins[SCENARIO_REGIONS_MAX]; /* NULL: beyond the last Region */
     struct measures_bin
-        *user_bins[SCENARIO_REGIONS_MAX]; /* NULL: no instance of a service; info: no answer */
+        *user_bins[SCENARIO_REGIONS_MAX]; /* NULL: no instance of a service; info: no response */
     struct measures_class class[SCENARIO_REGIONS_MAX][RTO_CLASS_COUNT];
     /* Of all requests, the last look included. */
     uint64_t count[SCENARIO_REGIONS_MAX][HISTORY_KIND_COUNT][HISTORY_OUTCOME_COUNT];

@@ -148,7 +148,7 @@ NOTE(ERRORS, FIGURE, HIDE, "Errors", "{-count}Of {requests} request[|s],< {faile
      "write[|s] failed,>< {failed_reads} read[|s] failed,>< {hung_writes} write[|s] "
      "hung,>< {hung_reads} read[|s] hung,>< {throttled} [was|were] throttled,>< {waiting} [is|are] "
      "still waiting,>< over {duration}>.")
-NOTE(FAILED_CONNECTS, FIGURE, HIDE, "Errors", "{count} connect[|s] got no answer.")
+NOTE(FAILED_CONNECTS, FIGURE, HIDE, "Errors", "{count} connect[|s] got no response.")
 NOTE(FAILED_LOOKUPS, FIGURE, HIDE, "Errors", "{count} DNS lookup[|s] failed.")
 NOTE(FAILED_CALLS, FIGURE, HIDE, "Errors", "{count} call[|s] such as DescribeTable failed.")
 NOTE(UNJUDGED_ERRORS, FIGURE, HIDE, "Errors", "{count} request[|s] to unjudged tables failed.")
@@ -184,7 +184,7 @@ NOTE(STALE_READS, WARNING, HIDE, "Stale",
      "Use ConsistentRead. A global secondary index does not support it, so read the table.")
 NOTE(DAX_HITS, FIGURE, HIDE, "DAX",
      "It answered {count} read[|s]<, of which {doubtful} may be stale>.")
-NOTE(DAX_STALE, WARNING, HIDE, "DAX", "{count} of its answers missed a write that was replicated "
+NOTE(DAX_STALE, WARNING, HIDE, "DAX", "{count} of its responses missed a write that was replicated "
      "or went around it.< The oldest missed write was {age} old.>")
 NOTE(ASSUMED, FIGURE, ASSUMED, "Assumed",
      "Round trip between Regions {round_trips}<, replication lag {lag}>"
@@ -287,7 +287,7 @@ NOTE(ERRORS_WENT_ON, FIGURE, SEEN, "Failover",
 NOTE(NO_REGION_LEFT, FIGURE, SEEN, "Failover", "For a time, users had no Region to go to: each was "
      "unhealthy, or its routing control was off.")
 NOTE(STRAGGLERS, FIGURE, SEEN, "Failover", "Some users kept going to {region} after the routing "
-     "had changed, as with a cached DNS answer.")
+     "had changed, as with a cached DNS response.")
 NOTE(MANUAL_POLICY, FIGURE, SEEN, "Failover",
      "The routing policy is `manual`, so a failed health check moves no user.")
 NOTE(TOO_BRIEF, FIGURE, HIDE, "Failover", "The health checks need up to {duration} to notice an "
@@ -295,7 +295,7 @@ NOTE(TOO_BRIEF, FIGURE, HIDE, "Failover", "The health checks need up to {duratio
 NOTE(STAYED_HEALTHY, FIGURE, SEEN, "Failover",
      "The health checks never marked {region} as unhealthy, so no user moved.")
 NOTE(USER_ERRORS, WARNING, HIDE, "Users", "{-count}Of {requests} request[|s],< {failed} got a 5xx,>"
-     "< {unanswered} got no answer,>< {refused} exceeded the limit of open ones,>"
+     "< {unanswered} got no response,>< {refused} exceeded the limit of open ones,>"
      "< in {periods} periods over {duration}>.")
 NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
      "{requests} request[ was|s were] answered, none with a 5xx.")
@@ -307,7 +307,7 @@ NOTE(ERRORS_HIDDEN, CAVEAT, WARN, "Users",
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
-NOTE(SLOWEST_ANSWER, FIGURE, HIDE, "Slowest", "The slowest answer took {duration}.")
+NOTE(SLOWEST_ANSWER, FIGURE, HIDE, "Slowest", "The slowest response took {duration}.")
 NOTE(BOTH_WROTE, FIGURE, HIDE, "Overlap",
      "{regions} accepted writes to the same table at the same time, for {duration}.")
 NOTE(OVERLAP_COST, FIGURE, HIDE, "Overlap",

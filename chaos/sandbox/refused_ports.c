@@ -32,7 +32,7 @@ static bool is_ours(const struct sandbox *sandbox, uint16_t port)
         struct address own;
         if (region->endpoint.port == port ||
             (instance != NULL && address_parse(bytes_text(instance->address), &own) &&
-             instance.port == port))
+             own.port == port))
             return true;
     }
     return false;

@@ -169,7 +169,7 @@ void instance_reap(struct instance *instance, int flags)
 /* ---- Its start ---- */
 
 struct client_request *instance_ask(struct instance *instance, uint64_t timeout_ns,
-                                    void (*done)(void *context, const struct http_answer *answer),
+                                    void (*done)(void *context, const struct http_answer *response),
                                     void *context)
 {
     const char *path = instance->instances->quiet ? NULL : instance->instances->settings->health;
@@ -186,11 +186,11 @@ struct client_request *instance_ask(struct instance *instance, uint64_t timeout_
     return client_send(instance->client, &call, done, context);
 }
 
-static void on_probed(void *context, const struct http_answer *answer)
+static void on_probed(void *context, const struct http_answer *response)
 {
     struct instance *instance = context;
     instance->probe = NULL;
-    if (answer->status == 0)
+    if (response->status == 0)
         return;
     instance->has_answered = true;
     enter(instance, INSTANCE_RUNNING);

@@ -35,7 +35,7 @@ struct instances {
     struct operation_log operations;
     struct buf name;    /* of the latest request */
     uint64_t began_ns;  /* of both logs */
-    uint64_t served_ns; /* of the last good answer */
+    uint64_t served_ns; /* of the last good response */
     struct instances_attempts attempts;
 };
 
@@ -60,7 +60,7 @@ void instance_kill(struct instance *instance);
 void instance_reap(struct instance *instance, int flags);
 /* Asks the health check's path, or else only connects. */
 struct client_request *instance_ask(struct instance *instance, uint64_t timeout_ns,
-                                    void (*done)(void *context, const struct http_answer *answer),
+                                    void (*done)(void *context, const struct http_answer *response),
                                     void *context);
 
 /* load_balancer.c */

@@ -133,12 +133,12 @@ static void note_check(struct health_check *check, bool passed)
 }
 
 /* The port of a paused process still accepts, and an instance that the user runs still answers. */
-static void on_checked(void *context, const struct http_answer *answer)
+static void on_checked(void *context, const struct http_answer *response)
 {
     struct health_check *check = context;
     const struct instance *instance = check->instance;
     check->request = NULL;
-    note_check(check, answer->status >= 200 && answer->status < 400 &&
+    note_check(check, response->status >= 200 && response->status < 400 &&
                           instance->state != INSTANCE_PAUSED && instance->state != INSTANCE_DEAD);
 }
 
@@ -270,7 +270,7 @@ static void on_request(void *context, struct relay_request *request)
     memcpy(request->label, &id, sizeof(id));
 }
 
-/* Whether a user who leaves was waiting for the rest of the answer. Others want only its head, or
+/* Whether a user who leaves was waiting for the rest of the response. Others want only its head, or
  * leave a stream that flows as it did before. */
 static bool has_stalled(const struct relay_result *result, uint64_t now_ns)
 {
@@ -312,7 +312,7 @@ static uint64_t silence_ns(const struct instance *instance, const struct relay_r
     return now_ns > from_ns ? now_ns - from_ns : 0;
 }
 
-/* The longest such time of an answer that has come. A stream that flows makes nobody wait. */
+/* The longest such time of a response that has come. A stream that flows makes nobody wait. */
 static uint64_t wait_ns(const struct instance *instance, const struct relay_result *result)
 {
     uint64_t ns = result->longest_wait_ns;

@@ -9,7 +9,7 @@
 enum { HEALTHY_ABOVE_PERCENT = 18 }; /* of the checkers, as in Route 53 */
 
 /* If no Region is eligible, all are, as in Route 53. Under `failover` the set has only one Region,
- * so that the health of a standby changes no answer. */
+ * so that the health of a standby changes no response. */
 static uint8_t eligible_if(const struct routing *routing, uint8_t healthy)
 {
     const struct service_settings *settings = routing->settings;
@@ -36,7 +36,7 @@ void routing_init(struct routing *routing, const struct service_settings *settin
 
 /* ---- Time ---- */
 
-/* Sets the time at which an answer that has just become stale expires. */
+/* Sets the time at which a response that has just become stale expires. */
 static void schedule_lookup(struct routing *routing, uint32_t resolver, uint64_t now_ns)
 {
     routing->resolvers[resolver].due_ns[0] =
@@ -123,15 +123,15 @@ static uint8_t spread(unsigned set, uint64_t user)
     return (uint8_t)__builtin_ctz(set);
 }
 
-static uint8_t pick(const struct service_settings *settings, unsigned answer,
+static uint8_t pick(const struct service_settings *settings, unsigned response,
                     struct routing_user user)
 {
     if (settings->policy != SERVICE_NEAREST)
-        return spread(answer, user.number);
+        return spread(response, user.number);
     uint8_t home =
         user.home != ROUTING_NO_HOME ? user.home : spread(settings->regions, user.number);
-    unsigned from_home = answer >> home << home;
-    return (uint8_t)__builtin_ctz(from_home != 0 ? from_home : answer);
+    unsigned from_home = response >> home << home;
+    return (uint8_t)__builtin_ctz(from_home != 0 ? from_home : response);
 }
 
 static bool is_slowest(const struct routing *routing, uint64_t number)
@@ -167,13 +167,13 @@ uint8_t routing_choose(const struct routing *routing, struct routing_user user)
     return pick(routing->settings, resolver->answers[lot < routing->settings->stragglers], user);
 }
 
-static double share_by(const struct service_settings *settings, unsigned answer, uint8_t region)
+static double share_by(const struct service_settings *settings, unsigned response, uint8_t region)
 {
     int count =
-        __builtin_popcount(settings->policy == SERVICE_NEAREST ? settings->regions : answer);
+        __builtin_popcount(settings->policy == SERVICE_NEAREST ? settings->regions : response);
     int hits = 0;
     for (int user = 0; user < count; user++)
-        hits += pick(settings, answer, (struct routing_user){(uint64_t)user, ROUTING_NO_HOME}) ==
+        hits += pick(settings, response, (struct routing_user){(uint64_t)user, ROUTING_NO_HOME}) ==
                 region;
     return (double)hits / count;
 }

@@ -4,7 +4,7 @@
 
 /* A model of failover by DNS, without I/O. The votes of health checkers and the routing controls
  * decide which Regions are eligible. Resolvers learn of a change one after another, and the slowest
- * only after a whole time to live. The policy picks a user's Region from its resolver's answer.
+ * only after a whole time to live. The policy picks a user's Region from its resolver's response.
  *
  * A test has few users, but must show what the unluckiest of many would meet. So the first user
  * whom a change concerns gets the slowest resolver. A set has a bit for each Region's index. */
@@ -26,7 +26,7 @@ struct routing {
         bool unhealthy;
         uint8_t streak; /* checks in a row that contradict that */
     } checkers[SERVICE_REGIONS_MAX][SERVICE_CHECKERS_MAX];
-    uint64_t deadline_ns; /* of the next change of an answer; UINT64_MAX: none is due */
+    uint64_t deadline_ns; /* of the next change of a response; UINT64_MAX: none is due */
     struct resolver {
         uint8_t answers[2];         /* the second is that of its stragglers */
         uint64_t due_ns[2];         /* when each is replaced; UINT64_MAX: it is current */

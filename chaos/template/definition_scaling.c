@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* A table's auto scaling. A template has it in resources of Application Auto Scaling, and a saved
- * description has that service's answers beside it; both use the same names. The members of an
+ * description has that service's responses beside it; both use the same names. The members of an
  * AWS::DynamoDB::GlobalTable come through definition_throughput.c. */
 
 #include "chaos/template/definition.h"

@@ -171,7 +171,7 @@ static void on_answered(const struct door_answered *seen)
         return;
     if (!tail_decode(seen->tail, &arena, &tail))
         tail = (struct tail){.head.kind = OP_KIND_COUNT};
-    bool failed = seen->answer->status != 200, read_only = !op_writes(seen->kind);
+    bool failed = seen->response->status != 200, read_only = !op_writes(seen->kind);
     json_t *answer cleanup(json_release) =
         failed || (!read_only && !seen->data) ? door_answered_json(seen) : NULL;
     const char *type = json_get_text_or(answer, "__type", "InternalFailure"),
@@ -201,7 +201,7 @@ static void on_answered(const struct door_answered *seen)
         .error = error,
         .message =
             tells ? json_get_text_or(answer, "message", json_get_text(answer, "Message")) : NULL,
-        .id = http_answer_header(seen->answer, "x-amzn-requestid"),
+        .id = http_answer_header(seen->response, "x-amzn-requestid"),
         .read_only = read_only,
         .data = seen->data,
         .parameters = seen->data ? parameters_of_data(request, &tail, valid)

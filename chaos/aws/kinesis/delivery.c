@@ -119,7 +119,7 @@ static void announce(struct aws_region *region, const json_t *answer)
 
 void delivery_observe(const struct door_answered *call)
 {
-    if (call->kind != OP_ENABLE_DESTINATION || call->answer->status != 200)
+    if (call->kind != OP_ENABLE_DESTINATION || call->response->status != 200)
         return;
     json_t *answer cleanup(json_release) = door_answered_json(call);
     announce(aws_region_of(call->region), answer);

@@ -244,7 +244,7 @@ static bool is_away(const struct audit_replica *replica)
 void audit_observe(const struct door_answered *call)
 {
     struct lambda *lambda = lambda_find(call->region->cluster);
-    if (lambda == NULL || call->kind != OP_DELETE_TABLE || call->answer->status != 200)
+    if (lambda == NULL || call->kind != OP_DELETE_TABLE || call->response->status != 200)
         return;
     json_t *answer cleanup(json_release) = door_answered_json(call);
     const json_t *table = json_object_get(answer, "TableDescription");

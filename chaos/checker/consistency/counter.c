@@ -21,7 +21,7 @@
 
 enum { KINDS = 1 << HISTORY_ADD | 1 << HISTORY_READ };
 
-struct answer {
+struct response {
     uint64_t sum;
     uint32_t op;
     bool read; /* after the ADD of the same sum */
@@ -30,16 +30,16 @@ struct answer {
 struct judge {
     const struct history_op *ops;
     struct verdict *verdict;
-    struct answer *answers; /* of the item at hand, by sum */
-    uint64_t *infos;        /* when each INFO was sent, rising */
-    uint64_t *ends;         /* by place in answers: the first end from there on */
-    uint32_t answer_count, info_count, without_sum;
+    struct response *answers; /* of the item at hand, by sum */
+    uint64_t *infos;          /* when each INFO was sent, rising */
+    uint64_t *ends;           /* by place in responses: the first end from there on */
+    uint32_t response_count, info_count, without_sum;
     uint64_t items, acked, info, duplicates, final_min, final_max, lost;
 };
 
 static int sum_order(const void *a, const void *b)
 {
-    const struct answer *x = a, *y = b;
+    const struct response *x = a, *y = b;
     if (x->sum != y->sum)
         return x->sum < y->sum ? -1 : 1;
     if (x->read != y->read)
@@ -72,7 +72,7 @@ static bool adds_one(const struct judge *judge, const struct items *items,
 static void gather(struct judge *judge, const struct items *items, const struct item_range *item,
                    bool weak)
 {
-    judge->answer_count = judge->info_count = judge->without_sum = 0;
+    judge->response_count = judge->info_count = judge->without_sum = 0;
     items_each(index, items, item) {
         const struct history_op *op = &judge->ops[index];
         bool read = op->kind == HISTORY_READ;
@@ -81,34 +81,34 @@ static void gather(struct judge *judge, const struct items *items, const struct 
         if (op->outcome != HISTORY_OK || (read && !op->strong && !weak))
             continue;
         if (op->saw == HISTORY_SAW_VALUE || (read && op->saw == HISTORY_SAW_ABSENT))
-            judge->answers[judge->answer_count++] =
-                (struct answer){op->saw == HISTORY_SAW_VALUE ? op->value : 0, index, read};
+            judge->answers[judge->response_count++] =
+                (struct response){op->saw == HISTORY_SAW_VALUE ? op->value : 0, index, read};
         else
             judge->without_sum += !read;
     }
-    qsort(judge->answers, judge->answer_count, sizeof(*judge->answers), sum_order);
+    qsort(judge->answers, judge->response_count, sizeof(*judge->answers), sum_order);
 }
 
 /* ---- In any mode: more than were sent by then, or less than one. ---- */
 
 static int end_order(const void *a, const void *b)
 {
-    const struct answer *x = a, *y = b; /* sum holds an end here */
+    const struct response *x = a, *y = b; /* sum holds an end here */
     return x->sum < y->sum ? -1 : x->sum > y->sum;
 }
 
 static void judge_sums(struct judge *judge, const struct items *items,
                        const struct item_range *item)
 {
-    struct answer *by_end cleanup(array_free) = xcalloc(judge->answer_count, sizeof(*by_end));
-    for (uint32_t i = 0; i < judge->answer_count; i++) {
+    struct response *by_end cleanup(array_free) = xcalloc(judge->response_count, sizeof(*by_end));
+    for (uint32_t i = 0; i < judge->response_count; i++) {
         by_end[i] = judge->answers[i];
         by_end[i].sum = history_end(&judge->ops[judge->answers[i].op]);
     }
-    qsort(by_end, judge->answer_count, sizeof(*by_end), end_order);
+    qsort(by_end, judge->response_count, sizeof(*by_end), end_order);
     uint64_t sent = 0;
     uint32_t at = item->from;
-    for (uint32_t i = 0; i < judge->answer_count; i++) { /* one walk through both, by time */
+    for (uint32_t i = 0; i < judge->response_count; i++) { /* one walk through both, by time */
         for (; at < item->to && judge->ops[items->order[at]].invoke_ns <= by_end[i].sum; at++) {
             const struct history_op *op = &judge->ops[items->order[at]];
             sent += op->kind == HISTORY_ADD && op->outcome != HISTORY_FAILED;
@@ -128,8 +128,8 @@ static bool judge_order(struct judge *judge, const struct item_range *item)
 {
     uint32_t latest = ITEMS_NONE,
              pending = ITEMS_NONE; /* what began last: before this sum, in it */
-    for (uint32_t i = 0; i < judge->answer_count; i++) {
-        const struct answer *at = &judge->answers[i];
+    for (uint32_t i = 0; i < judge->response_count; i++) {
+        const struct response *at = &judge->answers[i];
         const struct history_op *op = &judge->ops[at->op];
         bool next = i == 0 || at->sum != at[-1].sum;
         if (!next && !at->read) {
@@ -155,7 +155,7 @@ static bool judge_order(struct judge *judge, const struct item_range *item)
 
 static void judge_gaps(struct judge *judge, const struct item_range *item)
 {
-    uint32_t count = judge->answer_count;
+    uint32_t count = judge->response_count;
     uint64_t end = UINT64_MAX;
     for (uint32_t i = count; i-- > 0;) {
         uint64_t own = history_end(&judge->ops[judge->answers[i].op]);
@@ -201,7 +201,7 @@ static void judge_item(struct judge *judge, const struct items *items,
 {
     judge->items++;
     gather(judge, items, item, eventual);
-    for (uint32_t i = 1; i < judge->answer_count; i++)
+    for (uint32_t i = 1; i < judge->response_count; i++)
         judge->duplicates +=
             !judge->answers[i].read && judge->answers[i].sum == judge->answers[i - 1].sum;
     judge_final(judge, items, item);
@@ -211,7 +211,7 @@ static void judge_item(struct judge *judge, const struct items *items,
     }
     if (!judge_order(judge, item))
         return;
-    if (judge->answer_count && judge->answers[0].sum == 0 && !judge->answers[0].read) {
+    if (judge->response_count && judge->answers[0].sum == 0 && !judge->answers[0].read) {
         wrong(judge, item, "an addition that gave nothing", judge->answers[0].op, ITEMS_NONE);
         return;
     }

@@ -88,8 +88,8 @@ static enum row_truth truth_of(const struct judge *judge, const struct ledgers_r
 {
     if (!placed(judge, winner) || !placed(judge, loser))
         return ROW_OPEN;
-    enum lineage_answer over = lineage_stands_on(&judge->lineage, winner, loser);
-    enum lineage_answer under =
+    enum lineage_response over = lineage_stands_on(&judge->lineage, winner, loser);
+    enum lineage_response under =
         row->late ? LINEAGE_NO : lineage_stands_on(&judge->lineage, loser, winner);
     if (over == LINEAGE_YES)
         return ROW_WINNER_STANDS;

@@ -264,7 +264,7 @@ static struct missing_write explain(const struct tracing *tracing,
     return loss;
 }
 
-/* Had the version reached a survivor, a row or an answer would have shown it. */
+/* Had the version reached a survivor, a row or a response would have shown it. */
 bool tracing_explain_unseen(const struct tracing *tracing, const struct call *call,
                             struct missing_write *ret)
 {

@@ -44,7 +44,7 @@ struct missing_write {
     const char *key;        /* DynamoDB's JSON */
     const char *image;      /* the item that it wrote, likewise; NULL: nobody has it */
     struct version version; /* NONE: nobody has seen it */
-    uint64_t age_ns;        /* of the RPO: from the answer to the loss */
+    uint64_t age_ns;        /* of the RPO: from the response to the loss */
     /* Bits. DOWN: the Regions that have it. OVERWRITTEN: those that have not yet heard of that. */
     uint64_t held_by;
     uint64_t lost_ns; /* DISK, REMOVED: the time and Region of the event that took its last copy */
@@ -59,7 +59,7 @@ struct missing_write {
     bool deletion, strong;
     bool late;            /* OVERWRITTEN: by a request that its client had given up */
     bool doubtful;        /* it may not be missing; only the figures `unjudged*` count it */
-    bool only_maybe_read; /* the only doubt is whether its client has read the answer */
+    bool only_maybe_read; /* the only doubt is whether its client has read the response */
 };
 
 /* What has become of one item of a transaction. */
@@ -68,7 +68,7 @@ enum missing_part {
     MISSING_PART_STANDS,
     MISSING_PART_MISSING,
     MISSING_PART_DOUBTFUL,
-    MISSING_PART_UNSEEN, /* the request got no answer, and nobody has seen this version */
+    MISSING_PART_UNSEEN, /* the request got no response, and nobody has seen this version */
     MISSING_PART_COUNT
 };
 
@@ -82,7 +82,7 @@ struct missing_finding {
 };
 
 struct missing_writes {
-    struct missing_write *at; /* by the time of the answer */
+    struct missing_write *at; /* by the time of the response */
     uint32_t count, cap;
     /* Only if writes hold operations' ids: further versions that are gone, though their tries were
      * not acknowledged. Their operations may have succeeded all the same. */
@@ -100,7 +100,7 @@ struct missing_writes {
      * version of the first try. A program may take that for success. The first is such a retry. */
     uint32_t self_refused, first_self_refused;
     uint32_t acknowledged;      /* the writes that were judged */
-    uint32_t maybe_read;        /* doubtful writes whose client may not have read its answer */
+    uint32_t maybe_read;        /* doubtful writes whose client may not have read its response */
     uint32_t replaced_by_twins; /* versions that are gone, though their call stands */
 };
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Follows each item back from its last version. An answer names the version that its write
- * replaced. In three cases no answer does, and the parent is inferred:
+/* Follows each item back from its last version. A response names the version that its write
+ * replaced. In three cases no response does, and the parent is inferred:
  *
  *  - The version is unnamed. Its Region held the greatest version that had come there. So the
  *    parent is the greatest earlier one that was not lost, and did not lose in that Region. A row

@@ -4,7 +4,7 @@
  * if a survivor knows its number. The numbers can mislead in these cases:
  *
  *   case                                                   a known number    an unknown number
- *   a survivor's answer is old, or it has half a snapshot  arrived           unsure
+ *   a survivor's response is old, or it has half a snapshot  arrived           unsure
  *   nobody remembers that epoch any more                   unsure            -
  *   a damaged store went on serving                        unsure            never
  *
@@ -166,7 +166,7 @@ static bool find_strong_fate(const struct tracing *tracing, const struct version
 
 enum holding { LACKS, PERHAPS_HOLDS, HOLDS };
 
-/* A Region may have got a write between its last answer and its end. */
+/* A Region may have got a write between its last response and its end. */
 static enum holding holding_of(const struct tracing *tracing, const struct final_holder *holder,
                                const struct versions_entry *entry)
 {

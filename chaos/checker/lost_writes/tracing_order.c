@@ -2,7 +2,7 @@
 /* The Regions order versions, and a program orders its calls. The two orders differ when a request
  * is carried out after its client has given it up:
  *
- *   the program   paid (no answer)   paid, again   shipped
+ *   the program   paid (no response)   paid, again   shipped
  *   the item                         paid          shipped    paid
  *
  * The last version descends from `shipped`, and yet it has overwritten that write. The other way
@@ -176,7 +176,7 @@ static void prefer_twin(struct tracing *tracing, struct tracing_line line,
 
 /* ---- Late requests ---- */
 
-/* A version that no answer named may as well come from Time to Live. */
+/* A version that no response named may as well come from Time to Live. */
 static bool may_be_late(const struct tracing *tracing, const struct versions_entry *entry)
 {
     const struct versions_item *item = &tracing->versions->items[entry->item];

@@ -74,7 +74,7 @@ static void read_conflict(struct books *books, const struct final_conflict *row)
     const struct versions *versions = books->versions;
     uint32_t table = versions->names[versions_find_name(versions, bytes_text(row->table))].table;
     uint64_t began_ms = books->evidence->began_wall_ms, number = version_count(row->loser.seq);
-    /* Without saved statuses, the Regions may have met before their first answers. */
+    /* Without saved statuses, the Regions may have met before their first responses. */
     bool new_to_earlier = hlc_ms(row->loser.hlc) < began_ms && row->detected_ms >= began_ms;
     books->unnamed_loser = true;
     for (; table != 0; table = versions->tables[table].namesake) {

@@ -37,7 +37,8 @@ static void set_fate(struct affected_tracer *tracer, uint32_t op, uint32_t versi
         tracer->fates[maker] = fate;
 }
 
-/* Ignores whether the client has read its answer, because the user was told of a success anyway. */
+/* Ignores whether the client has read its response, because the user was told of a success anyway.
+ */
 static void note_missing(struct affected_tracer *tracer, const struct missing_write *write,
                          bool unacknowledged)
 {
@@ -146,7 +147,7 @@ static uint32_t end_of_item(const struct affected_tracer *tracer, uint32_t first
 /* What an operation has done to one item. The greatest of its writes decides. */
 enum item_state { ITEM_UNWRITTEN, ITEM_UNSURE, ITEM_TOUCHED, ITEM_OWN, ITEM_TEMPORARY };
 
-/* A put without an answer has had no effect if its item is absent, and nothing has deleted it. */
+/* A put without a response has had no effect if its item is absent, and nothing has deleted it. */
 static enum item_state state_of_write(const struct affected_tracer *tracer,
                                       const struct own_write *write)
 {

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* How long clients were without service. A program may stop asking a Region, so such a time may be
- * known only within bounds. A limit is judged if both bounds give the same answer. */
+ * known only within bounds. A limit is judged if both bounds give the same response. */
 
 #include <math.h>
 #include <stdlib.h>

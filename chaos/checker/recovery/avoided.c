@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The stops that a program has avoided. No request fails then, but only the next answer shows that
- * service is back. A stop takes effect a little after its start, and is noted a little after its
- * end, so requests may lie that far within it. */
+/* The stops that a program has avoided. No request fails then, but only the next response shows
+ * that service is back. A stop takes effect a little after its start, and is noted a little after
+ * its end, so requests may lie that far within it. */
 
 #include "chaos/checker/recovery/rto.h"
 

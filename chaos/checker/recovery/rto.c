@@ -16,7 +16,7 @@ enum { SHORT_WINDOW_MIN = 20 };
 
 struct point {
     uint64_t start_ns, end_ns;
-    uint32_t answer;    /* the good point that ends first, from this one on; `count`: none */
+    uint32_t response;  /* the good point that ends first, from this one on; `count`: none */
     uint16_t followers; /* as in history_op */
     bool good : 1, available : 1;
     bool hurt : 1;   /* bad or not fast */
@@ -113,10 +113,10 @@ static void mark_points(struct series *series, uint64_t fast_ns)
         hurt -= points[i].hurt;
         all -= 1U + points[i].followers;
     }
-    for (uint32_t count = series->count, i = count, answer = count; i-- > 0;) {
-        if (points[i].good && (answer == count || points[i].end_ns <= points[answer].end_ns))
-            answer = i;
-        points[i].answer = answer;
+    for (uint32_t count = series->count, i = count, response = count; i-- > 0;) {
+        if (points[i].good && (response == count || points[i].end_ns <= points[response].end_ns))
+            response = i;
+        points[i].response = response;
     }
 }
 
@@ -132,9 +132,9 @@ static bool is_stray(const struct series *series, uint64_t from_ns)
     return stray;
 }
 
-/* Raises both bounds to the wait from from_ns to the answer of point `to`, which may be beyond the
- * last. The points from `first` up to it were in vain. A pause between requests cuts the wait into
- * stretches, and the longest one is the lower bound. */
+/* Raises both bounds to the wait from from_ns to the response of point `to`, which may be beyond
+ * the last. The points from `first` up to it were in vain. A pause between requests cuts the wait
+ * into stretches, and the longest one is the lower bound. */
 static void note_wait(const struct series *series, uint64_t from_ns, uint32_t first, uint32_t to,
                       uint64_t *least_ns, uint64_t *most_ns)
 {
@@ -172,18 +172,18 @@ static void find_first_successes(struct series *series)
     uint32_t i = 0;
     while (i < series->count && points[i].start_ns < zero_ns)
         i++;
-    i = i < series->count ? points[i].answer : i;
+    i = i < series->count ? points[i].response : i;
     note_wait(series, zero_ns, 0, i, &row->first_success_least_ns, &row->first_success_ns);
     while (++i < series->count) {
         if (points[i].available)
             continue;
-        note_wait(series, points[i].start_ns, i, points[i].answer, &row->first_success_least_ns,
+        note_wait(series, points[i].start_ns, i, points[i].response, &row->first_success_least_ns,
                   &row->first_success_ns);
-        i = points[i].answer;
+        i = points[i].response;
     }
 }
 
-/* The point that ends the outage which begins with `first`; it may be beyond the last. An answer
+/* The point that ends the outage which begins with `first`; it may be beyond the last. A response
  * for another key ends nothing while a bad or slow request is under way. */
 static uint32_t find_recovery(const struct series *series, uint32_t first)
 {

@@ -6,7 +6,7 @@
  * `rto`, `first_success` and `unavailable`, which docs/reference/built-in-workloads.md defines. A
  * request counts from its intended start, or the outage would hide the requests that waited for it.
  *
- * Only its answers show whether a Region serves. So a time in which nobody asked it counts only
+ * Only its responses show whether a Region serves. So a time in which nobody asked it counts only
  * towards the upper bounds. */
 
 #include "chaos/history/grades.h"
@@ -24,7 +24,8 @@ static inline bool rto_was_available(const struct history_op *op)
     return history_is_good(op) && op->return_ns - op->intended_ns <= RTO_HUNG_NS;
 }
 
-/* Whether it took over a second, or got no answer in 50 ms. Another bad request has just failed. */
+/* Whether it took over a second, or got no response in 50 ms. Another bad request has just failed.
+ */
 static inline bool rto_has_hung(const struct history_op *op)
 {
     bool unanswered = op->abandoned || op->reason == HISTORY_REASON_TIMEOUT ||
@@ -68,9 +69,9 @@ void rto_table_deinit(struct rto_table *table);
 void rto_measure(const struct history *history, const struct rto_options *options,
                  struct rto_table *ret);
 
-/* avoided.c: the longest time from a stop to the Region's next answer, if the program had used the
- * Region before, and sent it nothing during the stop. 0: there is none. RTO_UNKNOWN: no answer
- * followed. `classes` has bits, by Region, of the classes that count. */
+/* avoided.c: the longest time from a stop to the Region's next response, if the program had used
+ * the Region before, and sent it nothing during the stop. 0: there is none. RTO_UNKNOWN: no
+ * response followed. `classes` has bits, by Region, of the classes that count. */
 uint64_t rto_find_avoided(const struct history *history, const struct rto_fault *faults,
                           uint32_t fault_count, const uint8_t classes[HISTORY_REGIONS_MAX]);
 

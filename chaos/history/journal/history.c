@@ -306,7 +306,7 @@ static void add_request(struct request *request, const struct body_targets *targ
 }
 
 /* A program may spend an outage in health checks. Only the Region's own failures count here:
- * "no such table" is a usual answer. */
+ * "no such table" is a usual response. */
 static void add_probe(struct request *request)
 {
     const struct journal_row *row = request->row;

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Adds the operations and versions that a Region has reported in the tail of its answer. */
+/* Adds the operations and versions that a Region has reported in the tail of its response. */
 
 #include "chaos/history/journal/history_internal.h"
 

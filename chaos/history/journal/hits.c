@@ -90,7 +90,7 @@ static void judge(struct journal_history *builder, struct journal_hit hit, const
         uint32_t found = op->saw == HISTORY_SAW_VALUE ? (uint32_t)op->value : 0;
         bool absent = found == 0 || versions->at[found].deletion;
         hit.doubtful |= known->unseen || past_may_win(versions, op, known);
-        /* The table has changed in a way that no answer has named to the program. */
+        /* The table has changed in a way that no response has named to the program. */
         hit.doubtful |= known->deleted && !absent;
         hit.doubtful |= known->made != known->acked && is_newer(versions, known->made, found) &&
                         !(absent && versions->at[known->made].deletion);

@@ -5,7 +5,7 @@
 /* A hash of what a write asks for, however its body spells that. DAX makes its own body from a
  * client's call, so the bytes of one write differ between DAX and an SDK. These do not count: the
  * order of members, set elements and update actions; placeholders, blanks and parentheses; the
- * spelling of numbers; ClientRequestToken; and what the answer shall return. */
+ * spelling of numbers; ClientRequestToken; and what the response shall return. */
 
 #include "conflict/base/arena.h"
 #include "conflict/base/bytes.h"

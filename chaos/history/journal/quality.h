@@ -6,7 +6,7 @@
  * ask here, so that they agree.
  *
  *   good      done, a failed condition, or a write conflict
- *   bad       no answer, 5xx, throttled, an error that `api.error` made up, "no such table" for a
+ *   bad       no response, 5xx, throttled, an error that `api.error` made up, "no such table" for a
  *             table that had been there, or a refusal because replication is denied
  *   neither   the program's own mistakes, calls that are not about items, the table loader's
  *             requests, and those that the program's end cut off within their first second */

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* A reset comes later in the journal than the answers that it puts in doubt. So the files are
+/* A reset comes later in the journal than the responses that it puts in doubt. So the files are
  * walked three times: to find the resets, to find the last request before each, and to visit. */
 
 #include "chaos/history/journal/reader.h"
@@ -212,8 +212,8 @@ static void note_request(struct journal_reading *reading, struct block_entry *en
         reset->heard_ns = entry->row.start_ns;
 }
 
-/* Finds the reset that followed the row's answer before any further request. A gap between the two
- * may hide later requests: then the reset says nothing of the row. */
+/* Finds the reset that followed the row's response before any further request. A gap between the
+ * two may hide later requests: then the reset says nothing of the row. */
 static const struct reset *find_next_reset(const struct journal_reading *reading,
                                            const struct journal_row *row)
 {
@@ -252,7 +252,7 @@ static void note_try(struct journal_reading *reading, struct block_entry *entry)
         call->last_ns = row->start_ns;
 }
 
-/* An answer has failed if it never left whole, or if a reset and then a retry followed it. */
+/* A response has failed if it never left whole, or if a reset and then a retry followed it. */
 static void apply_reset(const struct journal_reading *reading, struct journal_row *row)
 {
     bool unsent = row->start_ns != 0 && find_reset(reading, key_of(reading, row, row->start_ns));

@@ -11,8 +11,8 @@
 #include "region/op/statement.h"
 
 enum journal_outcome {
-    JOURNAL_DONE,     /* success or a failed condition, and the client got the answer */
-    JOURNAL_UNTOLD,   /* the same, but the client may not have got the answer */
+    JOURNAL_DONE,     /* success or a failed condition, and the client got the response */
+    JOURNAL_UNTOLD,   /* the same, but the client may not have got the response */
     JOURNAL_NOT_DONE, /* it had no effect, and never will */
     JOURNAL_UNKNOWN,  /* it may have had an effect, or may yet */
     JOURNAL_OUTCOME_COUNT
@@ -35,8 +35,8 @@ struct body_targets;
 /* Times are CLOCK_MONOTONIC of the door's process. */
 struct journal_row {
     uint64_t start_ns, end_ns;
-    uint64_t left_ns; /* when the client's connection ended without the answer; 0: it did not */
-    /* In place of left_ns: a TCP reset followed the whole answer, and no retry did. Some clients
+    uint64_t left_ns; /* when the client's connection ended without the response; 0: it did not */
+    /* In place of left_ns: a TCP reset followed the whole response, and no retry did. Some clients
      * and proxies end every connection so. The row stays DONE, though its line says "untold". */
     uint64_t reset_ns;
     uint64_t call;   /* hash of amz-sdk-invocation-id, the same in all tries; 0: no such header */
@@ -44,7 +44,7 @@ struct journal_row {
     uint32_t token;  /* a hash of that token; 0: there is none */
     uint32_t connection; /* numbered from 1 at each start of the door */
     uint16_t region;     /* REGION_ID_NONE: the door refused the request itself */
-    uint16_t status;     /* of HTTP; 0: there was no answer */
+    uint16_t status;     /* of HTTP; 0: there was no response */
     uint8_t attempt;     /* from amz-sdk-request, up to 255; 0: no such header */
     enum op_kind kind;   /* OP_KIND_COUNT: none that is served */
     bool statement;      /* it came as PartiQL, and `kind` is the operation that it stands for */
@@ -58,13 +58,13 @@ struct journal_row {
     uint32_t request_len; /* of that whole body */
     struct bytes outline; /* of a body that `request` cuts, if the tail names no item (outline.h) */
     bool loader;          /* `tidemark tables` sent it, so it is not the program's */
-    bool struck;          /* a fault at one request has changed it or its answer */
+    bool struck;          /* a fault at one request has changed it or its response */
     bool dropped; /* at left_ns the door gave the request up, while its client still waited */
     bool waiting; /* its client still waits at end_ns; such a row is never stored */
     const struct body_targets *targets; /* if a reader has parsed its body already; or NULL */
 };
 
-/* Whether the front door wrote the whole answer, and cannot know whether the client read it. */
+/* Whether the front door wrote the whole response, and cannot know whether the client read it. */
 static inline bool journal_row_is_maybe_read(const struct journal_row *row)
 {
     return row->reset_ns != 0 || (row->outcome == JOURNAL_UNTOLD && row->left_ns > row->end_ns);

@@ -30,7 +30,7 @@ static void note_refusal(char to[TALLY_REFUSAL_MAX], const struct journal_row *r
     else if (row->status != 0)
         snprintf(to, TALLY_REFUSAL_MAX, "%s, HTTP status %u", name, row->status);
     else
-        snprintf(to, TALLY_REFUSAL_MAX, "%s, no answer", name);
+        snprintf(to, TALLY_REFUSAL_MAX, "%s, no response", name);
     blank_controls(to);
 }
 
@@ -88,7 +88,7 @@ static void count_served(struct journal_tally *tally, const struct tail *tail)
     tally->sampled |= counts && tail->count > named;
 }
 
-/* The mark is on the whole answer, so it does not tell which table of a batch was stale. */
+/* The mark is on the whole response, so it does not tell which table of a batch was stale. */
 static void count_stale(struct journal_tally *tally, const struct journal_row *row,
                         const struct tail *tail)
 {

@@ -33,7 +33,7 @@ struct journal_tally {
     uint64_t requests;
     uint64_t good;       /* done, or refused for a write conflict */
     uint64_t promised;   /* items that got a new version by a call that was acknowledged */
-    uint64_t maybe_read; /* those of them whose client may not have read the answer */
+    uint64_t maybe_read; /* those of them whose client may not have read the response */
     uint64_t left_out;   /* as `promised`, in tables that do not count */
     uint64_t straddling; /* transactions that wrote both tables that count and others */
     uint64_t doubtful;   /* requests to write items that are untold or unknown */
@@ -74,7 +74,7 @@ struct journal_tally {
     /* Answers from DAX's caches. hits.h counts them, as it needs the history. */
     struct {
         uint64_t count, stale;
-        uint64_t stale_ns; /* the longest time since the answer to a missed write */
+        uint64_t stale_ns; /* the longest time since the response to a missed write */
         uint64_t doubtful; /* pages, and items whose writes the journal may lack */
         uint64_t excused;  /* they missed a write, but a deletion has followed it */
     } hits;

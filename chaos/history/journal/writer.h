@@ -34,8 +34,8 @@ struct journal_writer *journal_writer_open(struct loop *loop, const struct journ
 /* Copies the row and the encoded tail. */
 void journal_write_row(struct journal_writer *writer, const struct journal_row *row,
                        struct bytes tail);
-/* A client has reset this connection, so it may not have read the last answer. With a
- * `start_ns`, it has only missed the answer of the request that began then. */
+/* A client has reset this connection, so it may not have read the last response. With a
+ * `start_ns`, it has only missed the response of the request that began then. */
 void journal_write_reset(struct journal_writer *writer, uint32_t connection, uint64_t start_ns);
 /* Hands all rows so far to the disk. Returns a mark for journal_has_written. */
 uint64_t journal_flush(struct journal_writer *writer);

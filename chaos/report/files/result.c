@@ -564,7 +564,7 @@ static json_t *expectation_of(const struct outcome *outcome, uint32_t index)
     MEMBER("reasons", "list", reasons_of(outcome, &measures), "Why operations were not ok",        \
            .members = reason_members)                                                              \
     MEMBER("latency", "list", latency_of(outcome, &measures),                                      \
-           "Of answers, from when they were due", .members = latency_members)                      \
+           "Of responses, from when they were due", .members = latency_members)                    \
     MEMBER("rpo", "object", rpo_of(outcome), "What was lost; null where no checker could tell",    \
            .members = rpo_members)                                                                 \
     MEMBER("rto", "list", rto_of(outcome),                                                         \

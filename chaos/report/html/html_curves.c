@@ -122,7 +122,7 @@ static void put_users(struct page *page, uint8_t region, const struct scales *sc
 {
     lane_figure(page, "Users of the service");
     page_legend(page, "answered", "good");
-    page_legend(page, "info", "no answer");
+    page_legend(page, "info", "no response");
     page_legend(page, "failed", "5xx");
     lane_plot(
         page, region, 72, "users of the service",
@@ -158,11 +158,11 @@ static void put_latencies(struct page *page, uint8_t region, const struct scales
 {
     enum { HEIGHT = 96 };
     double decades = log10(scales->slowest / scales->fastest);
-    lane_figure(page, "Latency of answers");
+    lane_figure(page, "Latency of responses");
     page_legend(page, "line first", "median");
     page_legend(page, "line second", "99th percentile");
     lane_plot(
-        page, region, HEIGHT, "latency of answers",
+        page, region, HEIGHT, "latency of responses",
         "Median and 99th percentile of each moment, on a logarithmic scale; none where nothing "
         "was answered.");
     lane_bands(page, region);

@@ -61,7 +61,7 @@ static void add_overlap(struct summary *summary)
     const struct outcome *outcome = summary->outcome;
     const struct user_figures *users = &outcome->users;
     uint32_t within = 0, next = 0;
-    for (uint32_t i = 0; i < outcome->missing.count; i++) { /* in the order of their answers */
+    for (uint32_t i = 0; i < outcome->missing.count; i++) { /* in the order of their responses */
         const struct missing_write *write = &outcome->missing.at[i];
         uint64_t at_ns = outcome->history.ops[write->op].return_ns;
         while (next < users->overlap_count && users->overlaps[next].to_ns < at_ns)

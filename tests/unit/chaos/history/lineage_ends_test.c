@@ -274,7 +274,7 @@ static void expect_standing(const struct twin *twin, const struct history *histo
         uint32_t b = i / twin->count, a = i % twin->count;
         if (twin->maybe[a] || twin->maybe[b])
             continue;
-        enum lineage_answer answer = lineage_stands_on(&lineage, b, a);
+        enum lineage_response answer = lineage_stands_on(&lineage, b, a);
         if ((answer == LINEAGE_NO && twin->stood[b][a]) ||
             (answer == LINEAGE_YES && twin->apart[b][a]))
             fail_msg("%d stands on %d: %d", (int)b, (int)a, (int)answer);

@@ -40,4 +40,7 @@ static inline bool zones_majority_runs(uint32_t stopped)
     return (zones & (zones - 1)) == 0;
 }
 
+#define ZONES_LAST_REFUSAL                                                                         \
+    "the last zone cannot be stopped: `tidemark region kill` ends the whole Region"
+
 #endif

@@ -128,7 +128,7 @@ static bool start_region(struct region_process *region)
     return region->process != NULL;
 }
 
-static bool refuse_dead(struct region_process *region, const char *verb, struct buf *error)
+static bool refuse_dead(const struct region_process *region, const char *verb, struct buf *error)
 {
     return text_fail(error,
                      "region %s is dead: it can't be %s; `tidemark region restart %s` starts it",
@@ -171,13 +171,19 @@ void region_set_clock(struct region_process *region, struct clock clock)
     region_notify(region, NOTICE_CLOCK);
 }
 
-bool region_pause(struct region_process *region, struct buf *error)
+bool region_may_pause(const struct region_process *region, struct buf *error)
 {
     if (region->state == REGION_DEAD)
         return refuse_dead(region, "paused", error);
-    if (region->state == REGION_STARTING)
-        return text_fail(error, "region %s is still starting: pause it once it is running",
-                         region->name);
+    return region->state != REGION_STARTING ||
+           text_fail(error, "region %s is still starting: pause it once it is running",
+                     region->name);
+}
+
+bool region_pause(struct region_process *region, struct buf *error)
+{
+    if (!region_may_pause(region, error))
+        return false;
     outages_expect(region);
     process_pause(region->process);
     if (region->state != REGION_PAUSED)

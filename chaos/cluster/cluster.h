@@ -257,6 +257,7 @@ const char *region_state_name(enum region_state state);
 bool region_kill(struct region_process *region, struct buf *error);
 bool region_signal(struct region_process *region, int signal,
                    struct buf *error); /* one that shall end it */
+bool region_may_pause(const struct region_process *region, struct buf *error);
 bool region_pause(struct region_process *region, struct buf *error);
 bool region_resume(struct region_process *region, struct buf *error);
 /* Keeps the clock for its next process. Versions never go back, so the Region's may stay as late as

@@ -129,7 +129,6 @@ void cluster_api_set_cut(struct control *control, struct cluster_link *link, boo
     char *command cleanup(text_release) =
         text_new("tidemark link %s %s %s", cut ? "cut" : "heal", from, to);
     commands_cut(control->faults.inject, link, cut, command);
-    link_cut(link, cut);
     const char *healed = link_is_up(link) ? "is up" : "stays cut while one of them is isolated";
     events_add(control->cluster, "link", link->from, command, "The link from %s to %s %s.", from,
                to, cut ? "is cut" : healed);
@@ -157,9 +156,8 @@ void cluster_api_delay(struct control_request *request)
     }
     for (size_t i = 0; i < array_len(links) && links[i] != NULL; i++) {
         struct cluster_link *link = links[i];
-        link_delay(link, (uint64_t)delay_ms, (uint64_t)jitter_ms);
-        commands_toxics(request->control->faults.inject, link, delay_ms + jitter_ms == 0,
-                        control_command(request));
+        commands_delay(request->control->faults.inject, link, (uint64_t)delay_ms,
+                       (uint64_t)jitter_ms, control_command(request));
         control_note(request, "link", link->from, "The link from %s to %s has a delay of %llu ms.",
                      link->from->name, link->to->name, (unsigned long long)link_delay_ms(link));
     }
@@ -188,23 +186,19 @@ static void on_reached(struct cluster_wait *wait, bool reached)
 }
 
 /* The change of state that follows, at once or later, is noted with this request's command. */
-static bool command_region(struct control_request *request,
-                           bool (*act)(struct region_process *region, struct buf *error),
+static bool command_region(struct control_request *request, commands_process_fn *act,
                            struct buf *error)
 {
     struct region_process *region = request->region;
     char *unused = region->command;
     region->command = xstrdup(control_command(request));
-    bool done = act(region, error);
-    if (!done || act == region_resume) { /* no later change comes of it */
+    bool done = act(request->control->faults.inject, region, control_command(request), error);
+    if (!done || act == commands_pause ||
+        act == commands_resume) { /* no later change comes of it */
         free(region->command);
         region->command = steal(&unused);
     }
     free(unused);
-    if (done && act != region_kill && act != region_pause)
-        commands_undo(request->control->faults.inject, region,
-                      act == region_resume ? VERB_PROCESS_RESUME : VERB_PROCESS_START,
-                      control_command(request));
     return done;
 }
 
@@ -232,7 +226,7 @@ void cluster_api_wipe(struct control_request *request)
                        "disk.wipe` there");
         return;
     }
-    (void)command_region(request, region_kill, &error); /* it may be dead already */
+    (void)command_region(request, commands_kill, &error); /* it may be dead already */
     wipe_begin(request->region, control_command(request), on_wiped, request);
 }
 
@@ -255,8 +249,7 @@ void cluster_api_isolate(struct control_request *request)
 {
     struct region_process *region = request->region;
     bool isolated = request->route->variant;
-    region_isolate(region, isolated);
-    commands_isolate(request->control->faults.inject, region, control_command(request));
+    commands_isolate(request->control->faults.inject, region, isolated, control_command(request));
     control_note(request, "link", region, "%s %s.", region->name,
                  isolated ? "is isolated: its links are cut" : "has joined again");
     struct loop *loop = region->cluster->loop;
@@ -283,13 +276,13 @@ static bool read_option(struct control_request *request, const char *name, bool 
 void cluster_api_act(struct control_request *request)
 {
     static const struct {
-        bool (*act)(struct region_process *region, struct buf *error);
+        commands_process_fn *act;
         enum region_state reaches; /* REGION_PAUSED: at once */
     } acts[] = {
-        [REGION_ACT_KILL] = {region_kill, REGION_DEAD},
-        [REGION_ACT_PAUSE] = {region_pause, REGION_PAUSED},
-        [REGION_ACT_RESUME] = {region_resume, REGION_PAUSED},
-        [REGION_ACT_RESTART] = {region_restart, REGION_RUNNING},
+        [REGION_ACT_KILL] = {commands_kill, REGION_DEAD},
+        [REGION_ACT_PAUSE] = {commands_pause, REGION_PAUSED},
+        [REGION_ACT_RESUME] = {commands_resume, REGION_PAUSED},
+        [REGION_ACT_RESTART] = {commands_restart, REGION_RUNNING},
     };
     struct region_process *region = request->region;
     struct buf error cleanup(buf_deinit) = {0};
@@ -307,7 +300,7 @@ void cluster_api_act(struct control_request *request)
     }
     region->discard_damaged = discard;
     request->region_wait = (struct cluster_wait){.wanted = acts[act].reaches, .done = on_reached};
-    if (!command_region(request, empty ? region_restart_empty : acts[act].act, &error))
+    if (!command_region(request, empty ? commands_restart_empty : acts[act].act, &error))
         control_refuse(request,
                        region->state == REGION_DEAD && !region_is_forgotten(region) && !empty
                            ? REFUSAL_REGION_NOT_RUNNING

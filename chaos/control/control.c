@@ -366,6 +366,12 @@ static void end_requests(struct cluster *cluster)
     wipe_stop(cluster);
 }
 
+bool control_takes_faults(struct control_request *request)
+{
+    return request->control->faults.inject != NULL ||
+           control_refuse(request, REFUSAL_INTERRUPTED, "the cluster is stopping");
+}
+
 struct control *control_open(struct cluster *cluster, const char *address, struct buf *error)
 {
     char reason[256];

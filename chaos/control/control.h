@@ -123,9 +123,15 @@ struct control_request {
     union { /* for an answer that comes later */
         struct cluster_wait region_wait;
         struct baseline_wait baseline_wait;
-        json_t *(*region_done)(struct control_request *request, const json_t *response);
+        struct {
+            json_t *(*region_done)(struct control_request *request, const json_t *response);
+            struct command_wait command_wait;
+        };
     };
 };
+
+/* Refuses the request if the cluster is stopping, and has ended its faults. */
+bool control_takes_faults(struct control_request *request);
 
 /* NULL: error says why. */
 struct control *control_open(struct cluster *cluster, const char *address, struct buf *error);

@@ -174,8 +174,6 @@ static json_t *on_set(struct control_request *request, const json_t *response)
     struct region_process *region = request->region;
     enum setting setting = (enum setting)request->route->variant;
     uint64_t ms = json_get_whole(request->body, "ms");
-    region->settings[setting] = setting_value(setting, ms, (uint32_t)percent_of(request));
-    commands_setting(request->control->faults.inject, region, setting, control_command(request));
     control_note(request, "setting", region, "%s %s %llu ms.", region->name,
                  setting_info(setting)->event, (unsigned long long)ms);
     json_t *json = cluster_api_region(region); /* which leaves out what is 0 */
@@ -185,9 +183,9 @@ static json_t *on_set(struct control_request *request, const json_t *response)
 
 void region_api_setting(struct control_request *request)
 {
-    const struct setting_info *info = setting_info((enum setting)request->route->variant);
-    bool has_share =
-        info->percent_limit != NULL && json_object_get(request->body, "percent") != NULL;
+    enum setting setting = (enum setting)request->route->variant;
+    bool has_share = setting_info(setting)->percent_limit != NULL &&
+                     json_object_get(request->body, "percent") != NULL;
     const json_t *ms = json_object_get(request->body, "ms");
     json_int_t value = json_is_integer(ms) ? json_integer_value(ms) : -1;
     if (value < 0 || value > SETTING_MS_MAX || json_object_size(request->body) != 1U + has_share)
@@ -197,8 +195,10 @@ void region_api_setting(struct control_request *request)
     else if (percent_of(request) < 1 || percent_of(request) > 100)
         control_refuse(request, REFUSAL_BAD_VALUE,
                        "expected {\"ms\": N, \"percent\": P} with a whole P from 1 to 100");
-    else
-        region_ask(request, (struct region_ask){info->route, request->body, .done = on_set});
+    else if (region_ask_possible(request))
+        commands_setting(request->control->faults.inject, request->region, setting,
+                         setting_value(setting, (uint64_t)value, (uint32_t)percent_of(request)),
+                         control_command(request), region_ask_wait(request, on_set));
 }
 
 /* ---- Zones and metadata: the route's variant is true for a stop ---- */
@@ -211,25 +211,25 @@ static uint8_t named_parts(const struct control_request *request)
 
 static json_t *on_zones(struct control_request *request, const json_t *response)
 {
-    struct region_process *region = request->region;
-    uint8_t parts = named_parts(request);
-    bool stops = request->route->variant;
-    uint8_t stopped = (uint8_t)(stops ? region->stopped | parts : region->stopped & ~parts);
-    /* Answers to two commands may cross. Even then no process is started without a zone. */
-    region_set_stopped(
-        region, zones_any_runs(stopped) ? stopped : (uint8_t)json_get_whole(response, "stopped"));
-    region_keep_stop_effects(region, response, parts);
-    commands_zone(request->control->faults.inject, region, parts, control_command(request));
-    control_note(request, "setting", region, "In %s, %s %s.", region->name,
-                 zone_part_name((uint32_t)__builtin_ctz(parts)), stops ? "is stopped" : "runs");
-    return cluster_api_region(region);
+    (void)response;
+    control_note(request, "setting", request->region, "In %s, %s %s.", request->region->name,
+                 zone_part_name((uint32_t)__builtin_ctz(named_parts(request))),
+                 request->route->variant ? "is stopped" : "runs");
+    return cluster_api_region(request->region);
 }
 
 static void ask_zones(struct control_request *request)
 {
-    json_t *body cleanup(json_release) =
-        json_pack("{s:i}", request->route->variant ? "stop" : "start", named_parts(request));
-    region_ask(request, (struct region_ask){"/tidemark/zones", body, .done = on_zones});
+    const struct region_process *region = request->region;
+    bool stops = request->route->variant;
+    if (!region_ask_possible(request))
+        return;
+    if (stops && !zones_any_runs(region->stopped | named_parts(request)))
+        control_refuse(request, REFUSAL_REGION_REFUSED, "region %s refuses: " ZONES_LAST_REFUSAL,
+                       region->name);
+    else
+        commands_zone(request->control->faults.inject, region, named_parts(request), stops,
+                      control_command(request), region_ask_wait(request, on_zones));
 }
 
 static bool check_zone(struct control_request *request)
@@ -349,18 +349,14 @@ void region_api_faults(struct control_request *request)
     bool at_next_start = region->state == REGION_DEAD && !region->witness;
     if (!read_fault(request, verb, &fault) || (!at_next_start && !region_ask_possible(request)))
         return;
-    if (verb == API_FAULT_HEAL) {
-        api_fault_heal(&region->api.faults, &fault);
-    } else if (!api_fault_add(&region->api.faults, &fault)) {
+    if (!commands_api(request->control->faults.inject, region, verb, &fault,
+                      control_command(request))) {
         control_refuse(
             request, REFUSAL_LIMIT_REACHED,
             "region %s has %d such faults, which is the limit: `tidemark api heal %s` ends them",
             region->name, FAULTS_STANDING_MAX, region->name);
         return;
     }
-    region->api.untold = true;
-    commands_api(request->control->faults.inject, region, verb == API_FAULT_HEAL ? &fault : NULL,
-                 control_command(request));
     note_faults(request, region, verb);
     request->region_wait = (struct cluster_wait){.done = on_faults_sent};
     region_api_tell(region, &request->region_wait);

@@ -70,6 +70,18 @@ void region_ask(struct control_request *request, struct region_ask ask)
     region_call_send(request->region, call, on_answer, request);
 }
 
+static void on_taken(struct command_wait *wait, const struct http_answer *answer)
+{
+    on_answer(container_of(wait, struct control_request, command_wait), answer);
+}
+
+struct command_wait *region_ask_wait(struct control_request *request, region_ask_done *done)
+{
+    request->region_done = done;
+    request->command_wait = (struct command_wait){.done = on_taken};
+    return &request->command_wait;
+}
+
 struct poll {
     struct control_request *request;
     region_ask_sum *sum;

@@ -9,11 +9,13 @@
 
 enum { REGION_SWEEP_MS_MAX = 600000, REGION_SCRUB_MS_MAX = 3600000 };
 
+/* The Region has done it. Notes the event, and returns the client's response. */
+typedef json_t *region_ask_done(struct control_request *request, const json_t *response);
+
 struct region_ask {
     const char *path;   /* of the Region */
     const json_t *body; /* NULL: none */
-    /* The Region has done it. Notes the change and its event, and returns the client's answer. */
-    json_t *(*done)(struct control_request *request, const json_t *response);
+    region_ask_done *done;
     uint64_t timeout_ms; /* 0: five seconds */
     bool once;           /* as in client_call */
     bool get;            /* else PUT */
@@ -23,6 +25,8 @@ struct region_ask {
 bool region_ask_possible(struct control_request *request);
 /* Refuses the request unless that is so. */
 void region_ask(struct control_request *request, struct region_ask ask);
+/* Returns a wait that responds in the same way, once the Region has taken a command's fault. */
+struct command_wait *region_ask_wait(struct control_request *request, region_ask_done *done);
 
 /* Makes the answer. `response` is by Region; it is NULL where a Region gave no answer. `table` is
  * the request's, or NULL. */

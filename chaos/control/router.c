@@ -306,6 +306,7 @@ void router_serve(struct control_request *request)
         refuse_method(request);
     else if (request->control->starting && route->flags & ROUTE_AFTER_START)
         control_refuse(request, REFUSAL_STARTING, "the cluster is starting");
-    else if (read_assert(request) && !is_held(request))
+    else if ((!(route->flags & ROUTE_FAULT) || control_takes_faults(request)) &&
+             read_assert(request) && !is_held(request))
         route->serve(request);
 }

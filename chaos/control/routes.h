@@ -22,6 +22,7 @@ enum route_flag {
     ROUTE_NO_405 = 1 << 4,         /* another method gets 404 */
     ROUTE_UNLISTED = 1 << 5,       /* only refuses */
     ROUTE_LARGE_BODY = 1 << 6,     /* takes more than CONTROL_BODY_MAX, and parses it itself */
+    ROUTE_FAULT = 1 << 7,          /* begins or ends faults, and so needs control->faults */
 };
 
 struct route {

@@ -46,9 +46,10 @@ void service_api_restart(struct control_request *request)
                        "region %s is %s, and its service runs only with it", region->name,
                        region_state_name(region->state));
     } else {
-        instance->killed |=
-            instance->state != INSTANCE_DEAD; /* so that the report has the restart as a fault */
         control_note(request, "service", region, "The service in %s is restarted.", region->name);
+        if (instance->state != INSTANCE_DEAD) /* so that the report has the restart as a fault */
+            commands_kill_service(request->control->faults.inject, region,
+                                  control_command(request));
         instance_restart(instance);
         commands_end(request->control->faults.inject, region, VERB_SERVICE_KILL, NULL,
                      control_command(request));
@@ -62,10 +63,10 @@ void service_api_kill(struct control_request *request)
     struct instance *instance = find_instance(request);
     if (instance == NULL)
         return;
-    instance->killed = true;
     control_note(request, "service", instance->region, "The service in %s is killed.",
                  instance->region->name);
-    instances_update(instance->instances);
+    commands_kill_service(request->control->faults.inject, instance->region,
+                          control_command(request));
     control_reply(request, instance_describe(instance));
 }
 

@@ -19,12 +19,9 @@ static json_t *note(const struct control_request *request, const char *kind, jso
     return json;
 }
 
-static void ask_or_keep(struct control_request *request, struct region_ask ask)
+static bool waits_for_start(const struct region_process *region)
 {
-    if (request->region->state == REGION_DEAD && !request->region->witness)
-        control_reply(request, ask.done(request, ask.body));
-    else
-        region_ask(request, ask);
+    return region->state == REGION_DEAD && !region->witness;
 }
 
 /* ---- The clock ---- */
@@ -38,32 +35,29 @@ json_t *time_api_clock(const struct region_process *region)
 
 static json_t *on_clock(struct control_request *request, const json_t *response)
 {
-    struct region_process *region = request->region;
-    json_t *json = cluster_api_region(region),
-           *setting cleanup(json_release) = json_deep_copy(response);
-    if (json_object_del(setting, "versions_ahead_ms") == 0)
-        json_object_set_new(
-            json, "versions_ahead_ms",
-            json_integer((json_int_t)json_get_whole(response, "versions_ahead_ms")));
-    struct clock clock = region->clock;
-    (void)clock_set_json(&clock, region->cluster->loop->wall_ms, setting);
-    region_set_clock(region, clock);
-    commands_clock(request->control->faults.inject, region,
-                   json_object_get(request->body, "offset_ms") != NULL,
-                   json_object_get(request->body, "rate_ppm") != NULL, control_command(request));
-    json_object_set_new(json, "clock", time_api_clock(region));
+    json_t *json = cluster_api_region(request->region);
+    json_object_set(json, "versions_ahead_ms", json_object_get(response, "versions_ahead_ms"));
+    json_object_set_new(json, "clock", time_api_clock(request->region));
     return note(request, "clock", json, render_clock);
 }
 
 void time_api_set_clock(struct control_request *request)
 {
-    struct clock trial = {0};
-    if (json_object_size(request->body) == 0 || !clock_set_json(&trial, 0, request->body))
+    struct clock given = {0};
+    const json_t *body = request->body;
+    bool is_dead = waits_for_start(request->region);
+    if (json_object_size(body) == 0 || !clock_set_json(&given, 0, body)) {
         control_refuse(request, REFUSAL_BAD_VALUE,
                        "expected " CLOCK_JSON_EXPECTED ", or one of them");
-    else
-        ask_or_keep(request,
-                    (struct region_ask){"/tidemark/clock", request->body, .done = on_clock});
+    } else if (is_dead || region_ask_possible(request)) {
+        commands_clock(request->control->faults.inject, request->region,
+                       json_object_get(body, "offset_ms") != NULL ? &given.offset_ms : NULL,
+                       json_object_get(body, "rate_ppm") != NULL ? &given.rate_ppm : NULL,
+                       control_command(request),
+                       is_dead ? NULL : region_ask_wait(request, on_clock));
+        if (is_dead)
+            control_reply(request, on_clock(request, NULL));
+    }
 }
 
 bool time_api_clock_command(const struct control_request *request, struct buf *to)
@@ -127,9 +121,11 @@ void time_api_hold(struct control_request *request)
     const char *path = request->route->variant ? "/tidemark/ttl-hold" : "/tidemark/ttl-release";
     /* The Region finishes a sweep that was asked for earlier. */
     const struct region_ask ask = {path, .done = on_held, .timeout_ms = REGION_SWEEP_MS_MAX};
-    if (control_body_has(request, 0))
-        ask_or_keep(request, ask);
-    else
+    if (!control_body_has(request, 0))
         control_refuse(request, REFUSAL_BAD_VALUE,
                        "expected no body: a hold is for all tables of the region");
+    else if (waits_for_start(request->region))
+        control_reply(request, on_held(request, NULL));
+    else
+        region_ask(request, ask);
 }

@@ -65,7 +65,7 @@ static void note_toxic(struct control_request *request, const char *toxic, const
 {
     const struct proxy *proxy = request->proxy;
     if (proxy->is_link)
-        commands_toxics(request->control->faults.inject, link_of(request, proxy), false,
+        commands_toxics(request->control->faults.inject, link_of(request, proxy),
                         control_command(request));
     else
         check_proxies(request);
@@ -190,6 +190,8 @@ static bool find_target(struct control_request *request, struct wanted *wanted)
 static bool switch_proxy(struct control_request *request, struct proxy *proxy, bool enabled)
 {
     if (proxy->is_link) {
+        if (!control_takes_faults(request))
+            return false;
         cluster_api_set_cut(request->control, link_of(request, proxy), !enabled);
         return true;
     }

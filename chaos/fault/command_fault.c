@@ -81,9 +81,10 @@ static void set_spec(struct fault *fault, const struct command_fault *wanted)
     fault->active.spec = &fault->own.spec;
 }
 
-static struct fault *begin(struct inject *inject, const struct command_fault *wanted)
+static struct fault *add(struct inject *inject, const struct command_fault *wanted)
 {
-    struct fault *fault = fault_new(inject, wanted->undo != NULL ? wanted->undo : &nothing_to_undo);
+    struct fault *fault =
+        fault_new(inject, wanted->functions != NULL ? wanted->functions : &nothing_to_undo);
     aim(fault, wanted);
     set_spec(fault, wanted);
     name(fault, wanted);
@@ -97,13 +98,13 @@ static struct fault *begin(struct inject *inject, const struct command_fault *wa
     return fault;
 }
 
-struct fault *command_fault_hold(struct inject *inject, const struct command_fault *wanted)
+struct fault *command_fault_list(struct inject *inject, const struct command_fault *wanted)
 {
     struct fault *fault = command_fault_find(inject, wanted);
     if (inject == NULL)
         return NULL;
     if (fault == NULL) {
-        fault = begin(inject, wanted);
+        fault = add(inject, wanted);
     } else if (fault->verb == &verb_setting || fault->verb == &verb_clock) { /* the latest counts */
         set_spec(fault, wanted);
         active_fault_remove(&fault->active);
@@ -118,6 +119,12 @@ struct fault *command_fault_hold(struct inject *inject, const struct command_fau
     if (wanted->holds_process)
         active_faults_hold(&inject->faults, &fault->active, wanted->region->index);
     return fault;
+}
+
+void command_fault_begin(struct inject *inject, const struct command_fault *wanted)
+{
+    check(fault_begin_verb(command_fault_list(inject, wanted)));
+    inject_wake(inject);
 }
 
 void command_fault_rename(struct fault *fault, const struct command_fault *wanted)

@@ -1,6 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Says which fault each command begins or ends, and how that fault is undone when something else
- * ends it: a verb, `tidemark heal` or `tidemark fault end`. */
+/* Says which faults each command begins or ends. */
 
 #include "chaos/fault/commands.h"
 
@@ -9,25 +8,36 @@
 #include "chaos/service/instances.h"
 #include "conflict/base/hash.h"
 
-/* The command's own fault holds if `holds`, and is over otherwise. */
+/* Begins the command's own fault if `holds`, and ends it otherwise. */
 static void set(struct inject *inject, const struct command_fault *wanted, bool holds)
 {
+    struct fault *fault = command_fault_find(inject, wanted);
     if (holds)
-        command_fault_hold(inject, wanted);
+        command_fault_begin(inject, wanted);
+    else if (fault != NULL)
+        fault_end_by(fault, wanted->command);
+}
+
+/* Lists a fault that holds already, or takes it off the list. */
+static void observe(struct inject *inject, const struct command_fault *wanted, bool holds)
+{
+    if (holds)
+        command_fault_list(inject, wanted);
     else
         command_fault_drop(command_fault_find(inject, wanted));
 }
 
 static struct command_fault of_region(const struct region_process *region, enum scenario_verb verb,
-                                      const struct verb *undo, const char *command)
+                                      const struct verb *functions, const char *command)
 {
-    return (struct command_fault){.verb = verb, .undo = undo, .region = region, .command = command};
+    return (struct command_fault){
+        .verb = verb, .functions = functions, .region = region, .command = command};
 }
 
 static struct command_fault of_link(const struct cluster_link *link, enum scenario_verb verb,
-                                    const struct verb *undo, const char *command)
+                                    const struct verb *functions, const char *command)
 {
-    struct command_fault wanted = of_region(link->from, verb, undo, command);
+    struct command_fault wanted = of_region(link->from, verb, functions, command);
     wanted.to = link->to;
     return wanted;
 }
@@ -48,7 +58,8 @@ void commands_cut(struct inject *inject, const struct cluster_link *link, bool c
                   const char *command)
 {
     const struct command_fault wanted = of_link(link, VERB_LINK_CUT, &verb_cut, command);
-    set(inject, &wanted, cut);
+    if (cut)
+        command_fault_begin(inject, &wanted);
     each_on(fault, inject, &wanted)
         if (!cut && fault->verb == &verb_cut)
             fault_end_on_part(fault, &wanted);
@@ -102,8 +113,8 @@ static void end_toxics(struct fault *fault)
         inject_shape_link(fault->inject, link);
 }
 
-void commands_toxics(struct inject *inject, const struct cluster_link *link, bool ends_delays,
-                     const char *command)
+static void list_toxics(struct inject *inject, const struct cluster_link *link, bool ends_delays,
+                        const char *command)
 {
     static const struct verb undo = {.end = end_toxics};
     static const enum scenario_verb verbs[] = {VERB_LINK_BLACKHOLE, VERB_LINK_RESET,
@@ -117,13 +128,27 @@ void commands_toxics(struct inject *inject, const struct cluster_link *link, boo
     for (size_t i = 0; i < array_len(verbs) && inject != NULL; i++) {
         wanted.verb = verbs[i];
         wanted.setting = verbs[i] == VERB_LINK_DELAY ? delay_ms_of_commands(link) : 0;
-        set(inject, &wanted, find_toxic(inject, link, verbs[i]) != NULL);
+        observe(inject, &wanted, find_toxic(inject, link, verbs[i]) != NULL);
     }
 }
 
-static void rejoin(struct fault *fault)
+void commands_toxics(struct inject *inject, const struct cluster_link *link, const char *command)
 {
-    region_isolate(region_of(fault), false);
+    list_toxics(inject, link, false, command);
+}
+
+/* The delay is a toxic that Toxiproxy's clients can change too, and a fault only above the link's
+ * usual delay. So the link's toxics decide what is listed. */
+void commands_delay(struct inject *inject, struct cluster_link *link, uint64_t delay_ms,
+                    uint64_t jitter_ms, const char *command)
+{
+    link_delay(link, delay_ms, jitter_ms);
+    list_toxics(inject, link, delay_ms + jitter_ms == 0, command);
+}
+
+static void match_isolation(struct fault *fault)
+{
+    region_isolate(region_of(fault), fault->active.lasts);
 }
 
 /* Whether it is a partition that cuts only links of this Region. */
@@ -135,14 +160,15 @@ static bool isolates(const struct fault *fault, uint32_t index)
     return fault->active.spec->verb == VERB_PARTITION;
 }
 
-void commands_isolate(struct inject *inject, const struct region_process *region,
+/* Unlike a partition, it also cuts the links of Regions that start later. */
+void commands_isolate(struct inject *inject, const struct region_process *region, bool isolated,
                       const char *command)
 {
-    static const struct verb undo = {.end = rejoin};
-    const struct command_fault wanted = of_region(region, VERB_PARTITION, &undo, command);
-    set(inject, &wanted, region->isolated);
+    static const struct verb isolate = {.apply = match_isolation};
+    const struct command_fault wanted = of_region(region, VERB_PARTITION, &isolate, command);
+    set(inject, &wanted, isolated);
     each_on(fault, inject, &wanted)
-        if (!region->isolated && isolates(fault, region->index))
+        if (!isolated && isolates(fault, region->index))
             fault_end_by(fault, command);
 }
 
@@ -156,10 +182,11 @@ void commands_reset_links(struct inject *inject, const char *command)
     }
 }
 
-/* ---- Commands that only end faults ---- */
+/* ---- Processes ---- */
 
-void commands_undo(struct inject *inject, const struct region_process *region,
-                   enum scenario_verb verb, const char *command)
+/* Ends the faults that process.start or process.resume would end. */
+static void undo(struct inject *inject, const struct region_process *region,
+                 enum scenario_verb verb, const char *command)
 {
     const struct command_fault wanted = of_region(region, verb, NULL, command);
     each_on(fault, inject, &wanted) {
@@ -173,6 +200,68 @@ void commands_undo(struct inject *inject, const struct region_process *region,
     }
 }
 
+bool commands_kill(struct inject *inject, struct region_process *region, const char *command,
+                   struct buf *error)
+{
+    const struct command_fault wanted = of_region(region, VERB_PROCESS_KILL, &verb_kill, command);
+    /* region_kill refuses a dead Region, and hastens an end that another fault has begun. */
+    if ((region->process == NULL && !restart_is_due(region)) ||
+        active_faults_dead(&inject->faults, region->index))
+        return region_kill(region, error);
+    command_fault_begin(inject, &wanted);
+    return true;
+}
+
+bool commands_pause(struct inject *inject, struct region_process *region, const char *command,
+                    struct buf *error)
+{
+    const struct command_fault wanted = of_region(region, VERB_PROCESS_PAUSE, &verb_pause, command);
+    if (!region_may_pause(region, error))
+        return false;
+    command_fault_begin(inject, &wanted);
+    return true;
+}
+
+bool commands_resume(struct inject *inject, struct region_process *region, const char *command,
+                     struct buf *error)
+{
+    undo(inject, region, VERB_PROCESS_RESUME, command);
+    return region_resume(region, error);
+}
+
+/* The start is tried once, and its failure is the command's. A verb would try again. */
+bool commands_restart(struct inject *inject, struct region_process *region, const char *command,
+                      struct buf *error)
+{
+    const struct command_fault wanted = of_region(region, VERB_PROCESS_KILL, &verb_kill, command);
+    if (region->process != NULL && !active_faults_dead(&inject->faults, region->index))
+        command_fault_begin(inject, &wanted);
+    if (!region_restart(region, error))
+        return false;
+    undo(inject, region, VERB_PROCESS_START, command);
+    return true;
+}
+
+bool commands_restart_empty(struct inject *inject, struct region_process *region,
+                            const char *command, struct buf *error)
+{
+    if (!region_restart_empty(region, error))
+        return false;
+    undo(inject, region, VERB_PROCESS_START, command);
+    return true;
+}
+
+void commands_kill_service(struct inject *inject, const struct region_process *region,
+                           const char *command)
+{
+    const struct command_fault wanted =
+        of_region(region, VERB_SERVICE_KILL, &verb_service, command);
+    if (region->process != NULL && !region->end_expected) /* else it starts with its Region */
+        command_fault_begin(inject, &wanted);
+}
+
+/* ---- What a Region is told ---- */
+
 bool commands_end(struct inject *inject, const struct region_process *region,
                   enum scenario_verb verb, const char *table, const char *command)
 {
@@ -180,7 +269,7 @@ bool commands_end(struct inject *inject, const struct region_process *region,
     bool any = false;
     each_on(fault, inject, &wanted) {
         const struct scenario_fault *spec = fault->active.spec;
-        if (spec->verb != verb || fault->of_command ||
+        if (spec->verb != verb || fault_outlasts_healing(fault) ||
             (table != NULL && strcmp(spec->table, table) != 0))
             continue;
         fault_end_on_part(fault, &wanted);
@@ -189,56 +278,45 @@ bool commands_end(struct inject *inject, const struct region_process *region,
     return any;
 }
 
-/* ---- What a Region has been told ---- */
-
-/* A request of fault_target.c that is under way may arrive after the command's, and undo it. */
-static void tell_again(struct inject *inject, const struct region_process *region, enum topic topic,
-                       bool differs)
-{
-    if (inject != NULL && (differs || inject->targets[region->index].request != NULL))
-        fault_target_changed(&inject->targets[region->index], topic);
-}
-
 void commands_setting(struct inject *inject, const struct region_process *region,
-                      enum setting setting, const char *command)
+                      enum setting setting, struct setting_value value, const char *command,
+                      struct command_wait *wait)
 {
-    const struct setting_value value = region->settings[setting];
     struct command_fault wanted =
         of_region(region, setting_info(setting)->verb, &verb_setting, command);
     wanted.spec =
         (struct scenario_fault){.delay_ns = value.ms * NS_PER_MS, .share = value.percent / 100.0};
     wanted.setting = value.ms << 32 | value.percent;
-    set(inject, &wanted, value.ms > 0);
-    if (value.ms == 0)
+    if (value.ms > 0)
+        command_fault_begin(inject, &wanted);
+    else
         commands_end(inject, region, wanted.verb, NULL, command);
-    tell_again(inject, region, topic_of_setting(setting), false);
+    fault_target_await(inject, region, topic_of_setting(setting), wait);
 }
 
 void commands_zone(struct inject *inject, const struct region_process *region, uint8_t part_bit,
-                   const char *command)
+                   bool stops, const char *command, struct command_wait *wait)
 {
-    bool stopped = (region->stopped & part_bit) != 0;
     uint32_t part = (uint32_t)__builtin_ctz(part_bit);
     struct command_fault wanted = of_region(
         region, part < ZONE_COUNT ? VERB_ZONE_STOP : VERB_METADATA_STOP, &verb_zones, command);
     wanted.spec.zone = part_bit;
     wanted.scope = zone_part_name(part);
-    set(inject, &wanted, stopped);
+    if (stops)
+        command_fault_begin(inject, &wanted);
     each_on(fault, inject, &wanted)
-        if (!stopped && fault->verb == &verb_zones && active_fault_part(&fault->active) == part)
+        if (!stops && fault->verb == &verb_zones && active_fault_part(&fault->active) == part)
             fault_end_on_part(fault, &wanted);
-    tell_again(inject, region, TOPIC_ZONES, false);
+    fault_target_await(inject, region, TOPIC_ZONES, wait);
 }
 
 /* A rate counts from its command on. What the rate before it had gained stays, as an offset. */
-void commands_clock(struct inject *inject, const struct region_process *region, bool sets_offset,
-                    bool sets_rate, const char *command)
+void commands_clock(struct inject *inject, const struct region_process *region,
+                    const int64_t *offset_ms, const int64_t *rate_ppm, const char *command,
+                    struct command_wait *wait)
 {
     struct command_fault offset = of_region(region, VERB_CLOCK_OFFSET, &verb_clock, command);
     struct command_fault rate = of_region(region, VERB_CLOCK_RATE, &verb_clock, command);
-    const struct clock clock = region->clock;
-    if (inject == NULL)
-        return;
     struct fault *gaining = command_fault_find(inject, &rate);
     const struct active_fault *before =
         active_faults_latest(&inject->faults, VERB_CLOCK_OFFSET, region->index);
@@ -248,24 +326,21 @@ void commands_clock(struct inject *inject, const struct region_process *region, 
                             (double)gaining->active.spec->ppm / 1e6);
         gaining->active.began_ns = inject_now(inject);
     }
-    offset.spec.offset_ns = sets_offset ? clock.offset_ms * (int64_t)NS_PER_MS
-                                        : gain_ns + (before != NULL ? before->spec->offset_ns : 0);
+    offset.spec.offset_ns = offset_ms != NULL
+                                ? *offset_ms * (int64_t)NS_PER_MS
+                                : gain_ns + (before != NULL ? before->spec->offset_ns : 0);
     offset.setting = (uint64_t)round_ms(offset.spec.offset_ns);
-    rate.setting = (uint64_t)(rate.spec.ppm = clock.rate_ppm);
-    if (sets_offset || round_ms(gain_ns) != 0)
+    rate.setting = (uint64_t)(rate.spec.ppm = rate_ppm != NULL ? *rate_ppm : 0);
+    if (offset_ms != NULL || round_ms(gain_ns) != 0)
         set(inject, &offset, offset.setting != 0);
-    if (sets_rate)
+    if (rate_ppm != NULL)
         set(inject, &rate, rate.setting != 0);
-    bool shared = false;
     each_on(fault, inject, &offset) {
-        if (fault->verb != &verb_clock || fault->of_command)
-            continue;
-        shared = true;
-        if (fault->active.spec->verb == VERB_CLOCK_RATE ? sets_rate && rate.setting == 0
-                                                        : sets_offset && offset.setting == 0)
+        const int64_t *value = fault->active.spec->verb == VERB_CLOCK_RATE ? rate_ppm : offset_ms;
+        if (fault->verb == &verb_clock && value != NULL && *value == 0)
             fault_end_on_part(fault, &offset);
     }
-    tell_again(inject, region, TOPIC_CLOCK, shared);
+    fault_target_await(inject, region, TOPIC_CLOCK, wait);
 }
 
 /* ---- Errors and delays of the API. Those that differ only in their error are one fault. ---- */
@@ -307,13 +382,15 @@ const struct api_fault *commands_find_delay(const struct fault *fault)
     return NULL;
 }
 
-static void end_errors(struct fault *fault)
+/* These errors have a list of their own, because a new process gets it before it serves. */
+static void match_errors(struct fault *fault)
 {
     struct region_process *region = region_of(fault);
     struct api_fault_list *list = &region->api.faults;
     uint32_t kept = 0;
     for (uint32_t i = 0; i < list->count; i++)
-        if (!is_of(&list->at[i], fault->active.spec->verb, fault->record->scope))
+        if (fault->active.lasts ||
+            !is_of(&list->at[i], fault->active.spec->verb, fault->record->scope))
             list->at[kept++] = list->at[i];
     list->count = kept;
     region->api.untold = true; /* fault_target_tick tells it */
@@ -330,17 +407,20 @@ static bool is_healed(const struct scenario_fault *spec, const struct api_fault 
     return one.count == 0;
 }
 
-void commands_api(struct inject *inject, const struct region_process *region,
-                  const struct api_fault *healed, const char *command)
+bool commands_api(struct inject *inject, struct region_process *region, enum api_fault_verb verb,
+                  const struct api_fault *given, const char *command)
 {
-    static const struct verb undo = {.end = end_errors, .settled = fault_targets_settled};
-    const struct api_fault_list *list = &region->api.faults;
-    struct command_fault wanted = of_region(region, 0, &undo, command);
+    static const struct verb errors = {.apply = match_errors, .settled = fault_targets_settled};
+    struct api_fault_list *list = &region->api.faults;
+    struct command_fault wanted = of_region(region, 0, &errors, command);
+    if (verb == API_FAULT_HEAL)
+        api_fault_heal(list, given);
+    else if (!api_fault_add(list, given))
+        return false;
     each_on(fault, inject, &wanted) {
         const struct scenario_fault *spec = fault->active.spec;
-        if (fault->verb == &undo && sum_errors(list, spec->verb, fault->record->scope) == 0)
-            command_fault_drop(fault);
-        else if (!fault->of_command && healed != NULL && is_healed(spec, healed))
+        if (fault->verb == &errors ? sum_errors(list, spec->verb, fault->record->scope) == 0
+                                   : verb == API_FAULT_HEAL && is_healed(spec, given))
             fault_end_on_part(fault, &wanted);
     }
     for (const struct api_fault *at = list->at; at < list->at + list->count; at++) {
@@ -349,9 +429,9 @@ void commands_api(struct inject *inject, const struct region_process *region,
         wanted.verb = verb_of_error(at);
         wanted.scope = buf_text(&scope);
         wanted.setting = sum_errors(list, wanted.verb, wanted.scope);
-        command_fault_hold(inject, &wanted);
+        command_fault_begin(inject, &wanted);
     }
-    inject_degrade(inject, region);
+    return true;
 }
 
 void commands_action(struct inject *inject, const struct region_process *region,
@@ -359,7 +439,7 @@ void commands_action(struct inject *inject, const struct region_process *region,
 {
     struct command_fault wanted = of_region(region, verb, NULL, command);
     wanted.scope = scope;
-    command_fault_drop(command_fault_hold(inject, &wanted));
+    command_fault_drop(command_fault_list(inject, &wanted));
 }
 
 /* ---- Faults that events tell ---- */
@@ -373,26 +453,21 @@ static bool is_down(struct inject *inject, const struct region_process *region)
     return false;
 }
 
-/* A pause ends with its process. In a run, the scenario's pause keeps its planned end unless a
- * command such as `region kill` has met it. There only a fault of the disk lets a Region end by
- * itself, and that fault tells it. */
+/* Lists a death that no fault has caused. A pause ends with its process, and so does a command's
+ * kill of the service. In a run, the scenario's pause keeps its planned end unless a command such
+ * as `region kill` has met it. There only a fault of the disk lets a Region end by itself, and that
+ * fault tells it. */
 static void hear_death(struct inject *inject, struct command_fault *wanted)
 {
-    const struct region_process *region = wanted->region;
-    bool commanded = wanted->command != NULL;
-    bool by_verb_in_run = !commanded && !inject->config.evidence->unscripted;
-    each_on(fault, inject, wanted)
-        if (fault->active.spec->verb == VERB_PROCESS_PAUSE &&
-            (!by_verb_in_run || fault->command != NULL))
+    bool by_verb_in_run = wanted->command == NULL && !inject->config.evidence->unscripted;
+    each_on(fault, inject, wanted) {
+        enum scenario_verb verb = fault->active.spec->verb;
+        if (verb == VERB_PROCESS_PAUSE ? !by_verb_in_run || fault->command != NULL
+                                       : verb == VERB_SERVICE_KILL && fault->of_command)
             fault_end_on_part(fault, wanted);
-    if (by_verb_in_run)
-        return;
-    if (commanded ? active_faults_dead(&inject->faults, region->index) : is_down(inject, region))
-        return;
-    /* Clients notice a kill before the process is reaped. */
-    wanted->from_ns = commanded && region->end_expected ? region->signalled_ns : 0;
-    wanted->holds_process = commanded && !region->restarting;
-    command_fault_hold(inject, wanted);
+    }
+    if (!by_verb_in_run && !is_down(inject, wanted->region))
+        command_fault_list(inject, wanted);
 }
 
 /* The kill of the same command was the first step of the wipe. */
@@ -405,7 +480,7 @@ static void hear_wipe(struct inject *inject, struct command_fault *wanted)
         command_fault_rename(kill, wanted);
     else
         command_fault_drop(kill);
-    command_fault_hold(inject, wanted);
+    command_fault_list(inject, wanted);
 }
 
 static void hear_process(struct inject *inject, const struct cluster_event *event)
@@ -420,24 +495,13 @@ static void hear_process(struct inject *inject, const struct cluster_event *even
         hear_wipe(inject, &wanted);
     } else if (bytes_is(kind, "forget") && !event->region->wiped) { /* it outlasts a verb's kill */
         wanted.holds_process = true;
-        command_fault_hold(inject, &wanted);
-    } else if (bytes_is(kind, "paused") && event->command != NULL) {
-        wanted = of_region(event->region, VERB_PROCESS_PAUSE, &verb_pause, event->command);
-        wanted.holds_process = true;
-        command_fault_hold(inject, &wanted);
-    } else if (bytes_is(kind, "up")) {
+        command_fault_list(inject, &wanted);
+    } else if (bytes_is(kind, "up") && !event->region->end_expected) {
         for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
             if (fault->of_command && region_of(fault) == event->region &&
                 (fault->verb == &verb_kill || fault->verb == &verb_pause))
                 command_fault_drop(fault);
     }
-}
-
-static void revive_service(struct fault *fault)
-{
-    struct instance *instance = instances_find(region_of(fault));
-    instance->killed = false;
-    instances_update(instance->instances);
 }
 
 static void switch_on(struct fault *fault)
@@ -450,19 +514,16 @@ static void switch_on(struct fault *fault)
 }
 
 /* A Region that begins off is a standby, and has no fault. */
-static void hear_service(struct inject *inject, const struct cluster_event *event)
+static void hear_routing_control(struct inject *inject, const struct cluster_event *event)
 {
-    static const struct verb undo_kill = {.end = revive_service}, undo_off = {.end = switch_on};
+    static const struct verb undo = {.end = switch_on};
     const struct instance *instance = instances_find(event->region);
-    struct command_fault wanted =
-        of_region(event->region, VERB_SERVICE_KILL, &undo_kill, event->command);
+    struct command_fault wanted = of_region(event->region, VERB_ROUTE_OFF, &undo, event->command);
     if (instance == NULL)
         return;
     wanted.text = event->text;
-    set(inject, &wanted, instance->killed);
-    wanted.verb = VERB_ROUTE_OFF;
-    wanted.undo = &undo_off;
-    set(inject, &wanted,
+    observe(
+        inject, &wanted,
         instance->off &&
             !(event->region->cluster->config->service.settings.off >> event->region->index & 1));
 }
@@ -481,7 +542,7 @@ void commands_look_at_keys(struct inject *inject, uint64_t since_ns)
         wanted.from_ns = outage.changed_ns > since_ns ? outage.changed_ns : since_ns;
         if (wanted.from_ns < inject->log.latest_ns) /* the log goes by time */
             wanted.from_ns = inject->log.latest_ns;
-        set(inject, &wanted, outage.key_id != NULL);
+        observe(inject, &wanted, outage.key_id != NULL);
     }
 }
 
@@ -491,7 +552,7 @@ void commands_hear(struct inject *inject, const struct cluster_event *event)
         event->region == NULL)
         return;
     hear_process(inject, event);
-    hear_service(inject, event);
+    hear_routing_control(inject, event);
     if (event->command != NULL || strcmp(event->kind, EVIDENCE_AWS) == 0)
         commands_look_at_keys(inject, event->at_ns);
 }

@@ -18,7 +18,7 @@
 #include "conflict/base/check.h"
 #include "region/api/json/json.h"
 
-enum { CUT_MS_MAX = 9000, ASK_MS_MAX = 2000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
+enum { CUT_MS_MAX = 9000, ASK_MS_MAX = 5000, RETRY_MS = 100, START_AGAIN_MS = 1000 };
 
 /* A Region gives what it sets aside the first free name (region/process/store/store_open.c). */
 static bool was_set_aside(const struct fault_target *target)
@@ -32,6 +32,7 @@ void fault_target_init(struct fault_target *target, struct inject *inject, uint8
 {
     *target = (struct fault_target){
         .inject = inject, .index = index, .region = &inject->config.cluster->regions[index]};
+    list_init(&target->waits);
     target->directory = text_new("%s/%s", inject->config.cluster->data, target->region->name);
     target->aside = text_new("%s" DISK_ASIDE, target->directory);
     if (scenario_has_store(&inject->config.scenario->cluster, index))
@@ -40,8 +41,21 @@ void fault_target_init(struct fault_target *target, struct inject *inject, uint8
         target->asides++;
 }
 
+/* Ends the waits that this response is for. A failure ends all, because it holds up the others. */
+static void end_waits(struct fault_target *target, const struct http_answer *response)
+{
+    list_each_of(struct command_wait, wait, &target->waits) {
+        if (response->status == 200 &&
+            (wait->topic != (int)target->topic || wait->version > target->asked_version))
+            continue;
+        list_remove(&wait->link);
+        wait->done(wait, response);
+    }
+}
+
 void fault_target_deinit(struct fault_target *target)
 {
+    end_waits(target, &(struct http_answer){.failure = "the cluster is reset or stopped"});
     if (target->request != NULL)
         client_cancel(steal(&target->request));
     target->region->environment = NULL;
@@ -122,6 +136,19 @@ void fault_target_changed(struct fault_target *target, enum topic topic)
         target->region->settings[topic - TOPIC_SETTING] =
             fault_target_setting(target, topic - TOPIC_SETTING);
     inject_wake(target->inject);
+}
+
+void fault_target_await(struct inject *inject, const struct region_process *region,
+                        enum topic topic, struct command_wait *wait)
+{
+    inject_add_targets(inject);
+    struct fault_target *target = fault_target(inject, (uint8_t)region->index);
+    fault_target_changed(target, topic);
+    if (wait == NULL)
+        return;
+    wait->topic = (int)topic;
+    wait->version = target->version[topic];
+    list_append(&target->waits, &wait->link);
 }
 
 void fault_target_start(struct fault_target *target)
@@ -293,6 +320,7 @@ static void on_response(void *context, const struct http_answer *response)
     bool final = topic == TOPIC_CUT && response->status < 500;
     if (response->status != 200 && !refused && !final) {
         target->retry_ns = inject_now(target->inject) + RETRY_MS * NS_PER_MS;
+        end_waits(target, response);
         return;
     }
     json_t *body cleanup(json_release) =
@@ -320,6 +348,7 @@ static void on_response(void *context, const struct http_answer *response)
         if (groups == 0)
             fault->answered |= bit_of(target);
     }
+    end_waits(target, response);
     inject_wake(target->inject);
 }
 
@@ -419,6 +448,8 @@ static void meet_process(struct fault_target *target)
 
 void fault_target_tick(struct fault_target *target, uint64_t now_ns)
 {
+    if (!fault_target_running(target) && target->request == NULL)
+        end_waits(target, &(struct http_answer){.failure = "it does not run any more"});
     if (!fault_target_running(target) || target->request != NULL || now_ns < target->retry_ns)
         return;
     if (target->starts != target->region->starts)

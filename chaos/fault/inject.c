@@ -120,7 +120,7 @@ static void free_fault(struct fault *fault)
     free(fault);
 }
 
-static void add_targets(struct inject *inject)
+void inject_add_targets(struct inject *inject)
 {
     for (; inject->target_count < inject->config.cluster->region_count; inject->target_count++)
         fault_target_init(&inject->targets[inject->target_count], inject,
@@ -138,8 +138,7 @@ static void schedule_step(struct fault *fault, uint64_t now_ns)
     fault->next_ns = step_ns == 0 ? NEVER : due_ns + step_ns;
 }
 
-/* False: refused. */
-static bool begin_verb(struct fault *fault)
+bool fault_begin_verb(struct fault *fault)
 {
     if (fault->verb->apply != NULL)
         schedule_step(fault, fault->active.began_ns);
@@ -168,7 +167,7 @@ void fault_end(struct fault *fault)
 
 struct fault *fault_new(struct inject *inject, const struct verb *verb)
 {
-    add_targets(inject);
+    inject_add_targets(inject);
     struct fault *fault = xcalloc(1, sizeof(*fault));
     fault->inject = inject;
     fault->verb = verb;
@@ -201,7 +200,7 @@ static void begin(struct inject *inject, const struct scenario_fault *spec,
     bool good = aim(fault) && (command == NULL || ends_no_more(fault));
     active_faults_begin(&inject->faults, &fault->active, inject_now(inject));
     fault_set_outage(fault, good);
-    good = good && begin_verb(fault);
+    good = good && fault_begin_verb(fault);
     fault->record = record;
     evidence_fault_begin(record, arena, &inject->faults, &fault->active);
     if (!good) {
@@ -386,7 +385,7 @@ void inject_wake(struct inject *inject)
 void inject_heal(struct inject *inject, uint64_t timeout_ns,
                  void (*done)(void *context, bool good, const char *error), void *context)
 {
-    add_targets(inject);
+    inject_add_targets(inject);
     active_faults_begin_heal(&inject->faults);
     heal_commands(inject);
     for (int round = 0; round < HEAL_ROUNDS; round++)
@@ -410,7 +409,7 @@ struct inject *inject_new(const struct inject_config *config)
     active_faults_init(&inject->faults, &config->scenario->cluster);
     rng_init(&inject->rng, config->seed);
     inject->undo = config->undo == NULL ? NULL : undo_open(config->undo);
-    add_targets(inject);
+    inject_add_targets(inject);
     inject_arm_disks(inject);
     if (!config->evidence->unscripted)
         inject_clean_links(inject);

@@ -13,8 +13,8 @@
 
 #include <jansson.h>
 
+#include "chaos/fault/commands.h"
 #include "chaos/fault/disk.h"
-#include "chaos/fault/inject.h"
 #include "chaos/fault/undo.h"
 #include "chaos/front_door/door_degrade.h"
 #include "chaos/front_door/door_faults.h"
@@ -49,7 +49,7 @@ struct fault {
     struct evidence_fault *logged; /* fault_log.c's copy of `record`; NULL: it has none */
     bool has_long_evidence;        /* that copy tells no further change */
     bool unlisted;   /* a command has ended it, and has answered before its parts were checked */
-    bool of_command; /* no verb has begun it, and its pointers lead into `own` */
+    bool of_command; /* a command or an event has begun it, and its pointers lead into `own` */
     struct {
         struct scenario_fault spec;
         struct evidence_fault record;
@@ -128,6 +128,7 @@ struct fault_target {
     struct client_request *request; /* one at a time */
     enum topic topic;               /* of that request */
     uint64_t asked_version;
+    struct list waits; /* of struct command_wait */
     int64_t asked_offset_ms, asked_rate_ppm;
     uint64_t asked_ms;      /* of a setting */
     int64_t read_offset_ms; /* as the process that runs has last told it */
@@ -181,10 +182,14 @@ const char *inject_name(const struct inject *inject, uint8_t region);
 struct cluster_link *inject_link(struct inject *inject, uint32_t from, uint32_t to);
 /* Ends the faults that this one undoes, and counts them in `times`. */
 void fault_end_others(struct fault *fault);
+/* Makes a target for each Region that has joined the cluster. */
+void inject_add_targets(struct inject *inject);
 /* It is in no list yet, and has no target. */
 struct fault *fault_new(struct inject *inject, const struct verb *verb);
 /* The one of that id that lasts; NULL: none does. */
 struct fault *inject_find(const struct inject *inject, const char *id);
+/* Begins the verb of a listed fault. False: it has refused. */
+bool fault_begin_verb(struct fault *fault);
 /* Ends it now, if it lasts. */
 void fault_end(struct fault *fault);
 bool fault_refuse(struct fault *fault, const char *format, ...)
@@ -208,6 +213,9 @@ void fault_target_init(struct fault_target *target, struct inject *inject, uint8
 void fault_target_deinit(struct fault_target *target);
 /* What the faults want of it has changed. */
 void fault_target_changed(struct fault_target *target, enum topic topic);
+/* Sends the topic to the Region anew, and gives `wait` the response. `wait` may be NULL. */
+void fault_target_await(struct inject *inject, const struct region_process *region,
+                        enum topic topic, struct command_wait *wait);
 /* Sees to it that the Region is as it should be; asks what there is to ask. */
 void fault_target_tick(struct fault_target *target, uint64_t now_ns);
 /* The Region is as it should be, or is not there. */
@@ -252,7 +260,7 @@ void fault_leave_links(struct fault *fault, struct fault *part);
 /* command_fault.c. What a command wants of one Region or link, which is its `part`. */
 struct command_fault {
     enum scenario_verb verb;
-    const struct verb *undo; /* its `apply` or `end` restores the part; NULL: nothing does */
+    const struct verb *functions; /* NULL: there is nothing to begin or to undo */
     const struct region_process *region, *to;
     const char *command, *text; /* without a command, the text says what has happened */
     const char *scope;          /* tells apart several faults of one verb on the part */
@@ -265,8 +273,10 @@ struct command_fault {
 bool fault_is_on_part(const struct fault *fault, const struct command_fault *wanted);
 /* The command's own fault; NULL: it does not last. */
 struct fault *command_fault_find(struct inject *inject, const struct command_fault *wanted);
-/* Begins that fault, or sets it anew. The part is as the command wants it already. */
-struct fault *command_fault_hold(struct inject *inject, const struct command_fault *wanted);
+/* Lists that fault, or sets it anew, and changes nothing in the cluster. */
+struct fault *command_fault_list(struct inject *inject, const struct command_fault *wanted);
+/* Lists it, and begins its verb. The caller has made sure that the verb does not refuse. */
+void command_fault_begin(struct inject *inject, const struct command_fault *wanted);
 void command_fault_rename(struct fault *fault, const struct command_fault *wanted);
 /* Ends a command's fault whose part is restored already. Takes NULL. */
 void command_fault_drop(struct fault *fault);

@@ -1,33 +1,32 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The verbs that strike the user's service and its routing controls. An instance counts the faults
- * that hold, so their end leaves what a command or a call of ARC has set meanwhile. */
+/* The verbs that strike the user's service and its routing controls. Their end leaves a control as
+ * a command or a call of ARC has set it meanwhile. */
 
 #include "chaos/fault/inject_internal.h"
 #include "chaos/service/instances.h"
 
-static void count_fault(struct fault *fault, int step)
+static bool is_held_off(const struct inject *inject, uint32_t index)
 {
-    bool kills = fault->active.spec->verb == VERB_SERVICE_KILL;
+    for (struct fault *fault = NULL; inject_next_fault(inject, &fault);)
+        if (!fault->of_command && fault->active.spec->verb == VERB_ROUTE_OFF &&
+            active_fault_on_region(&fault->active, index))
+            return true;
+    return false;
+}
+
+static void match_instances(struct fault *fault)
+{
+    const struct active_faults *faults = &fault->inject->faults;
     for (struct fault_target *target = NULL; fault_next_target(fault, &target);) {
         struct instance *instance = instances_find(target->region);
         if (instance == NULL)
             continue;
-        *(kills ? &instance->kill_faults : &instance->off_faults) += (uint32_t)step;
-        fault->times += step > 0;
+        instance->killed = active_faults_latest(faults, VERB_SERVICE_KILL, target->index) != NULL;
+        instance->held_off = is_held_off(fault->inject, target->index);
+        fault->times += fault->active.lasts;
     }
     if (!fault->inject->leaving)
         instances_update(fault->inject->config.cluster->instances);
-}
-
-static bool begin(struct fault *fault)
-{
-    count_fault(fault, 1);
-    return true;
-}
-
-static void end(struct fault *fault)
-{
-    count_fault(fault, -1);
 }
 
 static void evidence(struct fault *fault)
@@ -55,5 +54,5 @@ static void route_on_evidence(struct fault *fault)
                           : "the routing control was on already");
 }
 
-const struct verb verb_service = {.begin = begin, .end = end, .evidence = evidence};
+const struct verb verb_service = {.apply = match_instances, .evidence = evidence};
 const struct verb verb_route_on = {.begin = route_on, .evidence = route_on_evidence};

@@ -5,7 +5,7 @@
 /* Works out the state that overlapping faults ask of each Region and link. The two back ends,
  * chaos/fault and chaos/sim/scenario, make their cluster match that state. This module is pure:
  * a back end owns the faults and the timers, says which processes run, and reports the effects of
- * each fault's effect.
+ * each fault.
  *
  *     aim -> begin -> step, step, ... -> end -> remove
  *

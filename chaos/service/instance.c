@@ -244,17 +244,15 @@ static int spawn(struct instance *instance)
     return reason;
 }
 
-/* A Region that starts again starts its instance too, whatever had ended that. */
+/* A Region that starts again starts its instance too, even one that had failed. */
 void instance_update(struct instance *instance)
 {
     const struct region_process *region = instance->region;
     bool paused = region->state == REGION_PAUSED;
     bool alive = (paused || region->state == REGION_RUNNING) && !region->end_expected;
-    if (!alive) {
-        instance->killed = false;
+    if (!alive)
         free(steal(&instance->failure));
-    }
-    if (!alive || instance->killed || instance->kill_faults > 0 || instance->failure != NULL) {
+    if (!alive || instance->killed || instance->failure != NULL) {
         if (instance->state != INSTANCE_DEAD)
             instance_kill(instance);
     } else if (instance->state != INSTANCE_DEAD && paused != (instance->state == INSTANCE_PAUSED)) {

@@ -48,7 +48,9 @@ const char *instances_failure(const struct instances *instances)
         return NULL;
     if (instances->stage == INSTANCES_STOPPING)
         return "the service is stopping";
-    instances_each(instance, instances) if (instance->failure != NULL) return instance->failure;
+    instances_each(instance, instances)
+        if (instance->failure != NULL)
+            return instance->failure;
     return cluster_interruption(instances->config.cluster);
 }
 
@@ -57,7 +59,8 @@ void instances_update(struct instances *instances)
     if (instances == NULL || instances->stage == INSTANCES_IDLE ||
         instances->stage == INSTANCES_STOPPING)
         return;
-    instances_each(instance, instances) instance_update(instance);
+    instances_each(instance, instances)
+        instance_update(instance);
     bool settled = !instances_are_starting(instances);
     if (settled && instances->stage == INSTANCES_STARTING) {
         instances->stage = INSTANCES_SERVING;
@@ -82,31 +85,26 @@ static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
     struct instances *instances = container_of(handle, struct instances, child);
-    instances_each(instance, instances) instance_reap(instance, WNOHANG);
+    instances_each(instance, instances)
+        instance_reap(instance, WNOHANG);
     instances_update(instances);
     instances->config.changed(instances->config.context, NULL);
 }
 
 /* ---- Commands ---- */
 
-static void forgive(struct instance *instance)
-{
-    instance->killed = false;
-    free(steal(&instance->failure));
-}
-
 void instance_restart(struct instance *instance)
 {
     instance_kill(instance);
     instance_reap(instance, 0);
-    forgive(instance);
+    free(steal(&instance->failure));
     instances_update(instance->instances);
 }
 
 void instances_heal(struct instances *instances)
 {
     for (uint32_t i = 0; instances != NULL && i < instances->count; i++)
-        forgive(&instances->at[i]);
+        free(steal(&instances->at[i].failure));
     instances_update(instances);
 }
 
@@ -205,8 +203,7 @@ json_t *instances_describe(struct instances *instances, uint32_t seconds)
     if (seconds > 0)
         count_seconds(&instances->operations, seconds, &counted);
     json_t *regions = json_array();
-    instances_each(instance, instances)
-    {
+    instances_each(instance, instances) {
         json_t *json = instance_describe(instance);
         if (seconds > 0)
             json_object_set_new(json, "seconds", list_seconds(instance, &counted, seconds));
@@ -286,11 +283,12 @@ void instances_reset(struct instances *instances)
     balancer_log_deinit(&instances->log);
     operation_log_deinit(&instances->operations);
     buf_deinit(&instances->name);
-    instances_each(instance, instances) instance_kill(instance);
     instances_each(instance, instances)
-    {
+        instance_kill(instance);
+    instances_each(instance, instances) {
         instance_reap(instance, 0);
-        forgive(instance);
+        free(steal(&instance->failure));
+        instance->killed = false;
         instance->off = instances->settings->off >> instance_index(instance) & 1;
     }
 }
@@ -298,8 +296,7 @@ void instances_reset(struct instances *instances)
 static void on_grace_over(uv_timer_t *timer)
 {
     struct instances *instances = container_of(timer, struct instances, stop_timer);
-    instances_each(instance, instances)
-    {
+    instances_each(instance, instances) {
         char *text cleanup(text_release) =
             text_new("the service in %s did not end within %d s of SIGTERM, and is killed",
                      instance->region->name, STOP_GRACE_MS / 1000);
@@ -316,10 +313,11 @@ void instances_stop(struct instances *instances)
     bool again = instances->stage == INSTANCES_STOPPING;
     instances->stage = INSTANCES_STOPPING;
     balancer_end_checks(instances);
-    instances_each(instance,
-                   instances) if (again || !instance->runs || instance->state != INSTANCE_RUNNING)
-        instance_kill(instance);
-    else program_supervisor_ask(&instance->supervisor);
+    instances_each(instance, instances)
+        if (again || !instance->runs || instance->state != INSTANCE_RUNNING)
+            instance_kill(instance);
+        else
+            program_supervisor_ask(&instance->supervisor);
     uv_timer_start(&instances->stop_timer, on_grace_over, STOP_GRACE_MS, 0);
     cluster_end_waits(&instances->waits, false);
 }
@@ -353,8 +351,7 @@ void instances_close(struct instances *instances)
     instances_stop(instances);
     instances_reset(instances);
     relay_close(instances->relay);
-    instances_each(instance, instances)
-    {
+    instances_each(instance, instances) {
         instance_deinit(instance);
         close_handle(instances, &instance->start_timer);
         close_handle(instances, &instance->check_timer);

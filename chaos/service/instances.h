@@ -26,8 +26,8 @@ struct instance {
     struct instances *instances;
     struct region_process *region;
     /* What others want. Call instances_update after a change. */
-    bool killed, off;                 /* by a command, a call of ARC or the settings */
-    uint32_t kill_faults, off_faults; /* that hold */
+    bool killed, held_off; /* by faults */
+    bool off;              /* by a command, a call of ARC or the settings */
 
     enum instance_state state;
     uint64_t paused_ns, resumed_ns; /* of its last pause */
@@ -96,7 +96,7 @@ struct instance *instances_find(const struct region_process *region);
 void instances_update(struct instances *instances);
 /* The old process has ended when this returns. */
 void instance_restart(struct instance *instance);
-/* Starts the instances that a command has killed, or that have failed. Routing controls stay. */
+/* Starts the instances that have failed. Routing controls stay. */
 void instances_heal(struct instances *instances);
 /* Appends a sentence for what healing leaves in the Region. */
 void instances_note_leftovers(const struct region_process *region, json_t *notes);

@@ -77,12 +77,13 @@ static void on_routing_timer(uv_timer_t *timer)
 void balancer_update(struct instances *instances)
 {
     uint8_t on = 0;
-    instances_each(instance, instances) on |=
-        (uint8_t)((!instance->off && instance->off_faults == 0) << instance_index(instance));
+    instances_each(instance, instances)
+        on |= (uint8_t)((!instance->off && !instance->held_off) << instance_index(instance));
     routing_set_controls(&instances->routing, on, now_of(instances));
     if (instances->stage != INSTANCES_SERVING)
         return;
-    instances_each(instance, instances) log_changes(instance, false);
+    instances_each(instance, instances)
+        log_changes(instance, false);
     if (instances->routing.deadline_ns != UINT64_MAX)
         uv_timer_start(&instances->routing_timer, on_routing_timer,
                        ms_until(instances, instances->routing.deadline_ns), 0);
@@ -99,16 +100,15 @@ const char *instances_control_state(const struct region_process *region)
 bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off, bool unsafe,
                             const char *command, struct buf *error)
 {
-    instances_each(instance, instances) if (on >> instance_index(instance) & 1 &&
-                                            instance->off_faults >
-                                                0) return text_fail(error,
-                                                                    "the fault route.off holds %s "
-                                                                    "off: end that fault first",
-                                                                    instance->region->name);
+    instances_each(instance, instances)
+        if (on >> instance_index(instance) & 1 && instance->held_off)
+            return text_fail(error,
+                             "the fault route.off holds %s "
+                             "off: end that fault first",
+                             instance->region->name);
     if (((instances->routing.on | on) & ~off) == 0 && !unsafe)
         return text_fail(error, "the safety rule needs at least one routing control that is on");
-    instances_each(instance, instances)
-    {
+    instances_each(instance, instances) {
         if (((instance->off ? on : off) >> instance_index(instance) & 1) == 0)
             continue;
         instance->off = !instance->off;
@@ -180,8 +180,7 @@ void balancer_begin(struct instances *instances)
     routing_init(&instances->routing, instances->settings);
     balancer_log_deinit(&instances->log);
     operation_log_deinit(&instances->operations);
-    instances_each(instance, instances)
-    {
+    instances_each(instance, instances) {
         instance->good = instance->bad = 0;
         log_changes(instance, true);
         if (instance->failure != NULL)
@@ -193,8 +192,7 @@ void balancer_begin(struct instances *instances)
 
 void balancer_end_checks(struct instances *instances)
 {
-    instances_each(instance, instances)
-    {
+    instances_each(instance, instances) {
         uv_timer_stop(&instance->check_timer);
         for (uint32_t i = 0; i < SERVICE_CHECKERS_MAX; i++)
             if (instance->checks[i].request != NULL)
@@ -431,8 +429,8 @@ void instances_copy_logs(struct instances *instances, uint64_t since_ns, struct 
     operations->stopped_ns = instances->loop->mono_ns;
     relay_visit(instances->relay, add_waiting, operations);
     uint8_t healthy = 0;
-    instances_each(instance, instances) healthy |=
-        (uint8_t)(!instance->failing << instance_index(instance));
+    instances_each(instance, instances)
+        healthy |= (uint8_t)(!instance->failing << instance_index(instance));
     log->moving = routing_is_moving(&instances->routing, healthy);
 }
 

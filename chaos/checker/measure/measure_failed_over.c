@@ -142,8 +142,7 @@ static bool is_under_fault(const struct evidence *evidence, const struct balance
 const struct balancer_event *measure_find_instance_crash(const struct outcome *outcome)
 {
     unsigned down = 0;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         balancer_event_track(event, BALANCER_DOWN, &down);
         if (event->kind == BALANCER_CRASHED &&
             (down >> event->region & 1 || !is_under_fault(outcome->evidence, event)))

@@ -46,9 +46,9 @@ static struct moments list_events(const struct outcome *outcome, uint8_t region,
                                   enum balancer_kind kind)
 {
     struct moments moments = {0};
-    balancer_log_each(event, &outcome->evidence->balancer_log) if (event->region == region &&
-                                                                   event->kind == kind) *
-        array_add(moments.at, moments.count, moments.cap) = event->at_ns;
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+        if (event->region == region && event->kind == kind)
+            *array_add(moments.at, moments.count, moments.cap) = event->at_ns;
     return moments;
 }
 
@@ -87,8 +87,7 @@ static struct moments list_returns(const struct outcome *outcome, uint8_t region
 {
     struct moments returns = {0}, served = list_requests(outcome, region, UINT32_MAX);
     bool repelled = false;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         if (event->kind < BALANCER_HEALTHY || event->kind > BALANCER_OFF)
             continue;
         const uint64_t served_ns = last_before(&served, event->at_ns);
@@ -212,8 +211,7 @@ static void find_moves(struct outcome *outcome)
     const uint64_t first_ns = requests->count > 0 ? requests->rows[0].end_ns : UINT64_MAX;
     uint64_t move_ns = 0, change_ns = 0, known = 0;
     bool untried = false;
-    balancer_log_each(event, &evidence->balancer_log)
-    {
+    balancer_log_each(event, &evidence->balancer_log) {
         if (event->kind == BALANCER_ROUTED || event->kind == BALANCER_DRAINED) {
             /* A log begins with the state of each Region. */
             if (event->at_ns > first_ns ||

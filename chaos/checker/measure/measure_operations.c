@@ -44,8 +44,7 @@ static void add_faults(const struct outcome *outcome, uint64_t first_ns, struct 
 static void add_routing(const struct outcome *outcome, struct disturbance *all, uint32_t *count)
 {
     uint64_t known = 0;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         const uint64_t bit = UINT64_C(1) << event->region;
         if (event->kind != BALANCER_ON && event->kind != BALANCER_OFF)
             continue;

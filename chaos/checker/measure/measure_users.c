@@ -86,8 +86,7 @@ static bool had_nowhere(const struct outcome *outcome, struct user_span span)
     const uint8_t regions = outcome->scenario->service.regions;
     unsigned sick = 0, off = 0;
     uint64_t since_ns = span.from_ns;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         if (event->at_ns > span.to_ns)
             break;
         if ((regions & ~sick & ~off) != 0)
@@ -118,8 +117,7 @@ static void explain(const struct outcome *outcome, struct user_period *period)
     const uint64_t served_ns = find_served_ns(outcome, period);
     bool healthy = true, on = true, served = false, drained = false;
     period->stayed_healthy = true;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         const enum balancer_kind kind = event->kind;
         bool before = event->at_ns <= period->span.from_ns;
         bool after = event->at_ns > period->span.to_ns;

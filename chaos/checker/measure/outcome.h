@@ -146,9 +146,9 @@ void outcome_deinit(struct outcome *outcome);
 const char *outcome_text(struct outcome *outcome, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* Whether the clients were a program of the user's. */
 bool outcome_has_threshold(const struct outcome *outcome, enum scenario_metric metric);
 
+/* Whether the clients were a program of the user's. */
 static inline bool outcome_is_program(const struct outcome *outcome)
 {
     return outcome->scenario->workload.kind == SCENARIO_EXEC;

@@ -104,8 +104,7 @@ static void put_checks(const struct chart *chart, uint8_t region, uint32_t top)
 {
     uint8_t worst[STEPS_MAX + 1];
     memset(worst, BALANCER_KIND_COUNT, sizeof(worst));
-    balancer_log_each(event, &chart->page->outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &chart->page->outcome->evidence->balancer_log) {
         uint8_t *kind = &worst[chart_offset_ns(chart, event->at_ns) / chart->step_ns];
         if (event->region == region && event->at_ns >= chart->from_ns &&
             event->at_ns < chart->from_ns + chart->span_ns && *kind != BALANCER_CHECK_FAILED &&
@@ -125,8 +124,7 @@ static void put_routed(const struct chart *chart, uint8_t region, uint32_t top)
 {
     struct user_span span = {0};
     bool routed = false;
-    balancer_log_each(event, &chart->page->outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &chart->page->outcome->evidence->balancer_log) {
         if (event->region != region || event->kind != (routed ? BALANCER_DRAINED : BALANCER_ROUTED))
             continue;
         routed = !routed;

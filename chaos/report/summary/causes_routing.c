@@ -26,8 +26,7 @@ void causes_read_routing(struct causes *causes)
 {
     const struct outcome *outcome = causes->outcome;
     uint64_t failed[SCENARIO_REGIONS_MAX] = {0};
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         if (event->at_ns <= causes->outage.from_ns || event->at_ns >= causes->outage.to_ns)
             continue;
         if (event->region == causes->lost)

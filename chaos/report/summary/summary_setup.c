@@ -81,8 +81,7 @@ static void add_never_healthy(struct summary *summary)
     const struct outcome *outcome = summary->outcome;
     unsigned passed = 0, failed = 0;
     json_t *regions = json_array();
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         if (event->at_ns >= healthy_until_ns(outcome->evidence))
             continue;
         passed |= (unsigned)(event->kind == BALANCER_CHECK_PASSED) << event->region;

@@ -90,8 +90,7 @@ static enum note_code effect_of(const struct outcome *outcome, uint8_t region,
     uint64_t routed_ns = 0;
     struct user_span asked = {0}; /* in which a request shows that it had users to move */
     enum note_code effect = NOTE_COUNT;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         balancer_event_track(event, BALANCER_UNHEALTHY, &sick);
         balancer_event_track(event, BALANCER_OFF, &off);
         bool own = event->region == region;
@@ -130,8 +129,8 @@ static json_t *health_effect(const struct outcome *outcome, uint8_t region)
         return note_new(effect);
     bool was_unhealthy =
         false; /* already at the log's start, so no count of failures explains it */
-    balancer_log_each(event, &outcome->evidence->balancer_log) was_unhealthy |=
-        event->region == region && event->kind == BALANCER_UNHEALTHY;
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+        was_unhealthy |= event->region == region && event->kind == BALANCER_UNHEALTHY;
     return note_new(NOTE_HEALTH_UNCHANGED, was_unhealthy ? 0 : service->threshold,
                     service->checkers > 1 ? service->checkers : 0);
 }
@@ -146,8 +145,7 @@ static void add_region(struct summary *summary, uint8_t region)
     const char *name = facts_region(outcome, region);
     const struct balancer_event *crash = NULL;
     uint32_t failed = 0;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-    {
+    balancer_log_each(event, &outcome->evidence->balancer_log) {
         failed += event->region == region && event->kind == BALANCER_CHECK_FAILED;
         crash = event->region == region && event->kind == BALANCER_CRASHED ? event : crash;
     }

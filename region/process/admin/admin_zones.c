@@ -49,9 +49,7 @@ static void carry_out(struct admin *admin, struct admin_zone_order order)
     uint8_t stopped =
         (uint8_t)((region_stopped(driver_core(admin->driver)) | order.stop) & ~order.start);
     if (!zones_any_runs(stopped)) {
-        admin_respond_error(
-            order.exchange, 409,
-            "the last zone cannot be stopped: `tidemark region kill` ends the whole Region");
+        admin_respond_error(order.exchange, 409, ZONES_LAST_REFUSAL);
         return;
     }
     driver_step_first(admin->driver,

@@ -153,16 +153,13 @@ static void what_others_did_is_healed(void **state)
     struct buf error = {0};
     uint32_t told = 0, before = grounds.evidence.event_count;
     assert_int_equal(inject_active(grounds.inject), 0);
-    link_cut(link, true);
-    proxy_add_toxic(link->proxy, toxic_new(TOXIC_TIMEOUT, TOXIC_UPSTREAM, "theirs"));
-    region_isolate(&cluster->regions[2], true);
-    assert_true(region_pause(&cluster->regions[1], &error));
     commands_cut(grounds.inject, link, true, "cut");
-    commands_toxics(grounds.inject, link, false, "toxic");
-    commands_isolate(grounds.inject, &cluster->regions[2], "isolate");
-    commands_hear(grounds.inject, &(struct cluster_event){.kind = "paused",
-                                                          .region = &cluster->regions[1],
-                                                          .command = (char[]){"pause"}});
+    proxy_add_toxic(link->proxy, toxic_new(TOXIC_TIMEOUT, TOXIC_UPSTREAM, "theirs"));
+    commands_toxics(grounds.inject, link, "toxic");
+    commands_isolate(grounds.inject, &cluster->regions[2], true, "isolate");
+    assert_true(commands_pause(grounds.inject, &cluster->regions[1], "pause", &error));
+    assert_true(link->cut && cluster->regions[2].isolated);
+    assert_int_equal(cluster->regions[1].state, REGION_PAUSED);
     assert_int_equal(inject_active(grounds.inject), 4); /* so that the run's end heals it */
     grounds_heal(&grounds);
     assert_true(link_is_up(link));

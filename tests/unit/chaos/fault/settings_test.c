@@ -107,8 +107,9 @@ static void what_others_set_is_healed(void **state)
     (void)state;
     struct region_process *region = &grounds.cluster.regions[1];
     uint32_t told = 0;
-    region->settings[SETTING_TRANSACTION_HOLD].ms = 700;
-    commands_setting(grounds.inject, region, SETTING_TRANSACTION_HOLD, "tidemark transaction hold");
+    commands_setting(grounds.inject, region, SETTING_TRANSACTION_HOLD,
+                     (struct setting_value){.ms = 700}, "tidemark transaction hold", NULL);
+    assert_int_equal(region->settings[SETTING_TRANSACTION_HOLD].ms, 700);
     assert_int_equal(inject_active(grounds.inject), 1);
     grounds_heal(&grounds);
     assert_int_equal(region->settings[SETTING_TRANSACTION_HOLD].ms, 0);

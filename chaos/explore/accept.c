@@ -29,7 +29,7 @@ bool accept_read(struct bytes text, struct buf *error, struct accept *ret)
     *ret = (struct accept){.ids = json_object()};
     if (text.len > ACCEPT_BYTES_MAX)
         return text_fail(error, "it has more than %d bytes", ACCEPT_BYTES_MAX);
-    (void)text_take_prefix(&text, "\xef\xbb\xbf");
+    text = text_skip_byte_order_mark(text);
     if (utf8_prefix(text, text.len).len < text.len ||
         (text.len > 0 && memchr(text.at, 0, text.len) != NULL))
         return text_fail(error, "it is not a text in UTF-8");

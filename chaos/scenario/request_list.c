@@ -205,7 +205,7 @@ static bool read_body(struct request_list *list, const char *text, bool reads_fi
     if (filled_len(body) > REQUEST_BODY_BYTES_MAX)
         return text_fail(error, "the body has more than %d MiB", REQUEST_BODY_BYTES_MAX >> 20);
     if (has_json_bodies(list))
-        (void)text_take_prefix(&body, "\xef\xbb\xbf"); /* servers refuse a byte-order mark */
+        body = text_skip_byte_order_mark(body); /* servers refuse the mark */
     *ret = bytes_copy(&list->arena, body);
     return body.len == 0 || !has_json_bodies(list) || check_json(body, error);
 }

@@ -202,10 +202,7 @@ static bool read_table_folder(struct table_plans *plans, const char *named, stru
 /* A byte order mark is dropped, as it is of a file on disk. */
 static bool read_given_file(struct table_plans *plans, const char *name, struct buf *error)
 {
-    const struct bytes mark = bytes_literal("\xef\xbb\xbf");
-    struct bytes text = json_text(json_object_get(plans->texts, name));
-    if (bytes_starts_with(text, mark))
-        text = bytes_make(text.at + mark.len, text.len - mark.len);
+    struct bytes text = text_skip_byte_order_mark(json_text(json_object_get(plans->texts, name)));
     return table_file_read(plans, name, text, NULL, error);
 }
 

@@ -37,7 +37,7 @@ static_assert((int)JSON_LIMIT_VALUES_MAX >= DOCUMENT_LARGE_NODES_MAX,
  * not for an escape. */
 static bool is_json(struct bytes text)
 {
-    (void)text_take_prefix(&text, "\xef\xbb\xbf");
+    text = text_skip_byte_order_mark(text);
     if (json_limit_exceeded(text))
         return text.at[0] == '{' || text.at[0] == '[';
     json_t *json cleanup(json_decrefp) = json_loadb((const char *)text.at, text.len, 0, NULL);

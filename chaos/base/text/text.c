@@ -113,6 +113,12 @@ bool text_take_prefix(struct bytes *from, const char *prefix)
     return bytes_starts_with(*from, bytes_text(prefix)) && bytes_take(from, strlen(prefix), &taken);
 }
 
+struct bytes text_skip_byte_order_mark(struct bytes text)
+{
+    (void)text_take_prefix(&text, "\xef\xbb\xbf");
+    return text;
+}
+
 bool text_parse_whole(const char *text, uint64_t max, uint64_t *ret)
 {
     uint64_t value = 0;

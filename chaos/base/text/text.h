@@ -38,6 +38,8 @@ void text_append_shell_word(struct buf *to, const char *word);
 const char *text_read_shell_word(const char *at, struct buf *to);
 /* False: `from` does not begin so, and is unchanged. */
 bool text_take_prefix(struct bytes *from, const char *prefix);
+/* Skips the byte order mark of UTF-8, which some Windows programs put before a text. */
+struct bytes text_skip_byte_order_mark(struct bytes text);
 /* A whole number up to max, decimal digits only. */
 bool text_parse_whole(const char *text, uint64_t max, uint64_t *ret);
 

@@ -262,7 +262,7 @@ static void count_line(struct operation_reader *reader, const char *why)
 
 static struct bytes trim(struct bytes line)
 {
-    (void)text_take_prefix(&line, "\xef\xbb\xbf"); /* a byte-order mark */
+    line = text_skip_byte_order_mark(line);
     while (line.len > 0 && (line.at[line.len - 1] == '\r' || line.at[line.len - 1] == ' '))
         line.len--;
     return line;

@@ -58,7 +58,7 @@ static bool hash_line(void *hash, struct bytes line, bool ended)
     (void)ended;
     struct buf text cleanup(buf_deinit) = {0};
     buf_append_text(&text, hash);
-    buf_append_bytes(&text, share_skip_byte_order_mark(line));
+    buf_append_bytes(&text, text_skip_byte_order_mark(line));
     buf_append_u8(&text, '\n');
     share_hash(buf_view(&text), hash);
     return true;

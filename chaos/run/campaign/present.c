@@ -6,6 +6,7 @@
 #include <inttypes.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/checker/measure/measure.h"
 #include "chaos/report/facts.h"
@@ -153,7 +154,7 @@ json_t *present_results_json(const uint64_t results[OUTCOME_SLOW + 1])
 /* The entry is copied as it is, so that its key stays exact. */
 bool present_lost_line(uint64_t seed, struct bytes line, struct buf *to)
 {
-    line = share_skip_byte_order_mark(line);
+    line = text_skip_byte_order_mark(line);
     if (line.len > 0 && line.at[line.len - 1] == '\r')
         line.len--;
     if (!bytes_starts_with(line, bytes_literal("{")))

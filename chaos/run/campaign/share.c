@@ -112,18 +112,10 @@ struct share_run share_run_at(const struct share_plan *plan, uint64_t number)
 
 /* ---- Texts ---- */
 
-struct bytes share_skip_byte_order_mark(struct bytes text)
-{
-    struct bytes mark = bytes_literal("\xef\xbb\xbf");
-    if (bytes_starts_with(text, mark))
-        bytes_take(&text, mark.len, &mark);
-    return text;
-}
-
 void share_hash(struct bytes text, char ret[SHARE_HASH_SIZE])
 {
     struct buf plain cleanup(buf_deinit) = {0};
-    text = share_skip_byte_order_mark(text);
+    text = text_skip_byte_order_mark(text);
     uint8_t *to = buf_reserve(&plain, text.len + 1);
     for (size_t i = 0; i < text.len; i++)
         if (text.at[i] != '\r' || i + 1 == text.len || text.at[i + 1] != '\n')

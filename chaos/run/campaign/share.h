@@ -157,6 +157,5 @@ enum share_line {
 enum share_line share_read_line(struct share_reader *reader, struct bytes line, bool ended,
                                 struct buf *why);
 void share_reader_deinit(struct share_reader *reader);
-struct bytes share_skip_byte_order_mark(struct bytes text);
 
 #endif

@@ -273,7 +273,7 @@ enum share_line share_read_line(struct share_reader *reader, struct bytes line, 
                                 struct buf *why)
 {
     if (reader->plan_json == NULL)
-        line = share_skip_byte_order_mark(line);
+        line = text_skip_byte_order_mark(line);
     if (is_blank(line))
         return ended ? SHARE_LINE_BLANK : SHARE_LINE_TORN;
     json_t *json = json_loadb((const char *)line.at, line.len, JSON_REJECT_DUPLICATES, NULL);

@@ -389,7 +389,7 @@ static bool read_any(struct results *results, struct bytes text, bool in_folder,
 {
     if (text.len > RESULTS_BYTES_MAX)
         return text_fail(error, "it has more than %d MiB", RESULTS_BYTES_MAX >> 20);
-    (void)text_take_prefix(&text, "\xef\xbb\xbf");
+    text = text_skip_byte_order_mark(text);
     while (text.len > 0 && text.at[0] != 0 && strchr(" \t\r\n", text.at[0]) != NULL)
         text = bytes_make(text.at + 1, text.len - 1);
     if (text.len == 0)

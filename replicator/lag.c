@@ -10,6 +10,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/search.h"
 #include "conflict/version.h"
 
 /* ---- When was what committed ---- */
@@ -97,15 +98,7 @@ void lag_ring_drop(struct lag_ring *ring, uint64_t seq)
 
 uint32_t lag_ring_find(const struct lag_ring *ring, uint64_t seq)
 {
-    uint32_t low = 0, high = ring->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (slot(ring, middle)->seq <= seq)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, ring->count, slot(ring, i)->seq <= seq);
 }
 
 uint64_t lag_distance(uint64_t from_seq, uint64_t to_seq)

@@ -13,6 +13,7 @@
 
 #include "conflict/base/check.h"
 #include "conflict/base/crc32c.h"
+#include "conflict/base/search.h"
 #include "replicator/replicator_internal.h"
 
 enum { PERIOD_SIXTHS = 10 };
@@ -65,18 +66,12 @@ uint64_t schedule_limit(struct member *member)
     uint64_t now = member->replica->replicator->mono_ns;
     if (member->timer.place != 0)
         return 0;
-    uint32_t first = lag_ring_find(ring, member->sent), low = first, high = ring->count;
+    uint32_t first = lag_ring_find(ring, member->sent);
     if (first == ring->count)
         return replica_last(member->replica); /* it had them before it lost its disk */
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (shipment_ns(member, middle) <= now)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    if (low > first)
-        return lag_ring_at(ring, low - 1)->seq;
+    uint32_t due = partition_point(i, ring->count - first, shipment_ns(member, first + i) <= now);
+    if (due > 0)
+        return lag_ring_at(ring, first + due - 1)->seq;
     timer_heap_set(&member->replica->replicator->timers, &member->timer,
                    shipment_ns(member, first));
     return 0;

@@ -7,6 +7,7 @@
 
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
+#include "conflict/base/search.h"
 
 struct sortable {
     uint64_t item, invoke_ns;
@@ -64,17 +65,11 @@ void items_deinit(struct items *items)
 
 const struct item_range *items_find(const struct items *items, uint16_t table, uint32_t key)
 {
-    uint32_t low = 0, high = items->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        const struct item_range *at = &items->at[middle];
-        if (item_of(at->table, at->key) < item_of(table, key))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    bool found = low < items->count && items->at[low].table == table && items->at[low].key == key;
-    return found ? &items->at[low] : NULL;
+    const struct item_range *at = items->at;
+    uint32_t first =
+        partition_point(i, items->count, item_of(at[i].table, at[i].key) < item_of(table, key));
+    bool found = first < items->count && at[first].table == table && at[first].key == key;
+    return found ? &at[first] : NULL;
 }
 
 /* ---- Writers ---- */
@@ -200,15 +195,7 @@ uint64_t numbers_weighted_quantile(const uint64_t *values, size_t count, uint32_
 
 size_t numbers_below(const uint64_t *values, size_t count, uint64_t limit)
 {
-    size_t low = 0, high = count;
-    while (low < high) {
-        size_t middle = low + (high - low) / 2;
-        if (values[middle] < limit)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, count, values[i] < limit);
 }
 
 struct number_pair {

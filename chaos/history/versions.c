@@ -9,6 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/plant.h"
+#include "conflict/base/search.h"
 #include "conflict/version_text.h"
 
 enum { LABEL_PART_MAX = 110 };
@@ -245,14 +246,9 @@ uint32_t versions_find_claims(const struct versions *versions, uint32_t op,
                               const struct versions_claim **ret)
 {
     const struct versions_claim *claims = versions->claims;
-    uint32_t first = 0, end = versions->claim_count;
-    while (first < end) {
-        uint32_t middle = first + (end - first) / 2;
-        if (claims[middle].first + claims[middle].count <= op)
-            first = middle + 1;
-        else
-            end = middle;
-    }
+    uint32_t first =
+        partition_point(i, versions->claim_count, claims[i].first + claims[i].count <= op);
+    uint32_t end = first;
     while (end < versions->claim_count && claims[end].first <= op)
         end++;
     *ret = end > first ? &claims[first] : NULL;

@@ -11,6 +11,8 @@
  * for their names mean nothing in this Region. */
 
 #include "region/catalog/catalog.h"
+
+#include "conflict/base/search.h"
 #include "region/catalog/index_life.h"
 #include "region/catalog/last_backup.h"
 #include "region/catalog/membership.h"
@@ -38,15 +40,8 @@ static const uint64_t CHANGE_RETRY_NS = (uint64_t)200 * NS_PER_MS;
 /* Where a name is or would be. */
 static uint32_t position(const struct region *region, struct bytes name)
 {
-    uint32_t low = 0, high = region->named_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(bytes_text(region->tables[middle]->d.table.name), name) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, region->named_count,
+                           bytes_compare(bytes_text(region->tables[i]->d.table.name), name) < 0);
 }
 
 static uint32_t witness_position(const struct region *region, const uint8_t group_id[16])

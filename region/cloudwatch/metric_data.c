@@ -5,6 +5,7 @@
 #include <inttypes.h>
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/search.h"
 #include "region/cloudwatch/math.h"
 #include "region/cloudwatch/metric_id.h"
 
@@ -102,15 +103,7 @@ static void add_results(struct math_scope *scope, struct math_query *query, cons
 /* The index of the first point at this time or later. */
 static uint32_t seek(const struct curve *curve, uint64_t time_s)
 {
-    uint32_t low = 0, high = curve->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (curve->points[middle].time_s < time_s)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, curve->count, curve->points[i].time_s < time_s);
 }
 
 struct stretch {
@@ -137,16 +130,11 @@ static struct stretch first_part(const struct results *results, struct stretch w
 static struct stretch choose_page(const struct results *results, struct stretch rest,
                                   uint64_t limit)
 {
-    uint64_t low = 0, high = rest.until_s - rest.from_s, whole = high;
-    while (low < high) {
-        uint64_t middle = low + (high - low + 1) / 2;
-        if (count_points(results, first_part(results, rest, middle)) <= limit)
-            low = middle;
-        else
-            high = middle - 1;
-    }
-    bool empty = count_points(results, first_part(results, rest, low)) == 0;
-    return first_part(results, rest, low + (empty && low < whole));
+    uint64_t whole_s = rest.until_s - rest.from_s;
+    uint64_t fitting_s = partition_point(
+        i, whole_s, count_points(results, first_part(results, rest, i + 1)) <= limit);
+    bool empty = count_points(results, first_part(results, rest, fitting_s)) == 0;
+    return first_part(results, rest, fitting_s + (empty && fitting_s < whole_s));
 }
 
 /* A curve of an array is told from the others by the name of its metric. */

@@ -5,6 +5,7 @@
 
 #include "region/data/purge.h"
 
+#include "conflict/base/search.h"
 #include "conflict/record.h"
 #include "region/data/batch.h"
 #include "region/data/replicate.h"
@@ -35,18 +36,8 @@ static bool fits(const struct purge_rule *rule, struct bytes key, struct bytes b
         return false;
     if (!rule->unread && !vv_knows(&rule->vv, record.version.origin, record.version.seq))
         return false;
-    uint32_t low = 0, high = rule->keep_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        int order = bytes_compare(rule->keep[middle], key);
-        if (order == 0)
-            return false;
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return true;
+    uint32_t at = partition_point(i, rule->keep_count, bytes_compare(rule->keep[i], key) < 0);
+    return at == rule->keep_count || !bytes_equal(rule->keep[at], key);
 }
 
 static bool wants(struct region *region, struct walk *walk, struct bytes key, struct bytes body)

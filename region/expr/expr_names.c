@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "conflict/base/alloc.h"
+#include "conflict/base/search.h"
 #include "region/expr/expr_internal.h"
 
 bool expr_node_reads(const struct expr_node *node, struct bytes name)
@@ -110,16 +111,10 @@ bool expr_projection_names(const struct expr_projection *projection, struct byte
 static const struct expr_action *find_action(const struct expr_update *update, struct bytes name)
 {
     const struct expr_action *actions = update->actions; /* sorted by path */
-    uint32_t low = 0, high = update->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(actions[middle].path.steps[0].name, name) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    bool found = low < update->count && bytes_equal(actions[low].path.steps[0].name, name);
-    return found ? &actions[low] : NULL;
+    uint32_t at =
+        partition_point(i, update->count, bytes_compare(actions[i].path.steps[0].name, name) < 0);
+    bool found = at < update->count && bytes_equal(actions[at].path.steps[0].name, name);
+    return found ? &actions[at] : NULL;
 }
 
 enum expr_touch expr_update_touch(const struct expr_update *update, struct bytes name)

@@ -6,6 +6,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/search.h"
 #include "region/monitor/hash.h"
 
 struct stored_series {
@@ -118,15 +119,7 @@ const struct series *series_next(const struct series_store *store, const struct 
 
 uint32_t series_seek(const struct series *series, uint64_t time_s)
 {
-    uint32_t low = 0, high = series->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (series->points[middle].time_s < time_s)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, series->count, series->points[i].time_s < time_s);
 }
 
 /* Opens a gap in an array of `count` elements. An array holds no spare room, so that the store's
@@ -192,21 +185,14 @@ static void add_to_bucket(struct series_store *store, struct series_point *point
                           double count)
 {
     float value = bucket_of(sample);
-    uint32_t low = 0, high = point->bucket_count;
-    while (low < high) {
-        uint32_t middle = (low + high) / 2;
-        if (point->buckets[middle].value < value)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    if (low == point->bucket_count || point->buckets[low].value != value) {
+    uint32_t at = partition_point(i, point->bucket_count, point->buckets[i].value < value);
+    if (at == point->bucket_count || point->buckets[at].value != value) {
         point->buckets =
-            insert(store, point->buckets, point->bucket_count++, low, sizeof(*point->buckets));
-        point->buckets[low] = (struct point_bucket){value, 0};
+            insert(store, point->buckets, point->bucket_count++, at, sizeof(*point->buckets));
+        point->buckets[at] = (struct point_bucket){value, 0};
     }
-    count += point->buckets[low].count;
-    point->buckets[low].count = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
+    count += point->buckets[at].count;
+    point->buckets[at].count = count < UINT32_MAX ? (uint32_t)count : UINT32_MAX;
 }
 
 static void add_totals(struct series_point *point, struct series_summary more)

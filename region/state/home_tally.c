@@ -7,6 +7,7 @@
 
 #include "region/state/home_tally.h"
 
+#include "conflict/base/search.h"
 #include "region/state/state.h"
 
 enum { TALLY_FORMAT = 1 };
@@ -121,16 +122,9 @@ static bool comes_before(const struct home_tally *a, const struct home_tally *b)
 /* Whether there is a tally with that key. *ret_at is where it is or would be. */
 static bool locate(const struct home_table *table, const struct home_tally *key, uint32_t *ret_at)
 {
-    uint32_t low = 0, high = table->tally_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (comes_before(&table->tallies[middle], key))
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    *ret_at = low;
-    return low < table->tally_count && !comes_before(key, &table->tallies[low]);
+    uint32_t at = partition_point(i, table->tally_count, comes_before(&table->tallies[i], key));
+    *ret_at = at;
+    return at < table->tally_count && !comes_before(key, &table->tallies[at]);
 }
 
 /* Adds, changes or removes a tally. Returns what it was before. */

@@ -4,6 +4,7 @@
 #include "region/store/empty_ranges.h"
 
 #include "conflict/base/array.h"
+#include "conflict/base/search.h"
 
 /* A range that has grown is likely a queue's. A new one may come from a read that was slow by
  * chance, and shall cost later reads little. */
@@ -27,15 +28,7 @@ void empty_ranges_deinit(struct empty_ranges *ranges)
 
 uint32_t empty_ranges_seek(const struct empty_ranges *ranges, struct bytes key)
 {
-    uint32_t low = 0, high = ranges->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(ranges->at[middle]->end, key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, ranges->count, bytes_compare(ranges->at[i]->end, key) < 0);
 }
 
 void empty_ranges_use(struct empty_ranges *ranges, struct empty_range *range)

@@ -5,6 +5,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/search.h"
 #include "region/table/registers.h"
 
 static void copy_index(struct arena *memory, const struct index_register *from,
@@ -70,15 +71,8 @@ void lists_hold(struct table_lists *lists, struct arena *arena)
 /* Where a name is or would be. */
 static uint32_t position(const struct table_lists *lists, struct bytes name)
 {
-    uint32_t low = 0, high = lists->index_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(lists->indexes[middle].definition.name, name) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, lists->index_count,
+                           bytes_compare(lists->indexes[i].definition.name, name) < 0);
 }
 
 const struct index_register *lists_find_index(const struct table_lists *lists, struct bytes name)

@@ -4,6 +4,7 @@
 #include "region/table/registers.h"
 
 #include "conflict/base/check.h"
+#include "conflict/base/search.h"
 
 static const struct {
     enum register_scope scope;
@@ -42,15 +43,8 @@ int register_key_compare(struct register_key a, struct register_key b)
 /* Where a key is or would be. */
 static uint32_t position(const struct table_lists *lists, struct register_key key)
 {
-    uint32_t low = 0, high = lists->register_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (register_key_compare(lists->registers[middle].key, key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, lists->register_count,
+                           register_key_compare(lists->registers[i].key, key) < 0);
 }
 
 static bool is_at(const struct table_lists *lists, uint32_t at, struct register_key key)

@@ -7,6 +7,7 @@
 
 #include "chaos/base/text/text.h"
 #include "conflict/base/calendar.h"
+#include "conflict/base/search.h"
 #include "region/cloudwatch/wire.h"
 
 #define STATES "OK ALARM INSUFFICIENT_DATA"
@@ -236,15 +237,10 @@ static json_t *find_alarms(const struct aws_call *call)
                      wants_metric_alarms(call->body) ? aws_all(call->region, &alarm_kind) : NULL) {
         if (!is_wanted(call->body, alarm))
             continue;
-        size_t low = 0, high = json_array_size(list);
-        while (low < high) {
-            size_t middle = (low + high) / 2;
-            if (strcmp(json_get_text_or(json_array_get(list, middle), "AlarmName", ""), name) < 0)
-                low = middle + 1;
-            else
-                high = middle;
-        }
-        json_array_insert(list, low, alarm);
+        size_t at = partition_point(
+            i, json_array_size(list),
+            strcmp(json_get_text_or(json_array_get(list, i), "AlarmName", ""), name) < 0);
+        json_array_insert(list, at, alarm);
     }
     return list;
 }

@@ -23,6 +23,7 @@
 #include "chaos/history/versions.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
+#include "conflict/base/search.h"
 
 struct chain {
     uint32_t end_op;     /* of the chain, what ended first; ABSENT: it begins with absence */
@@ -135,15 +136,7 @@ static int end_order(const void *a, const void *b)
 /* How many of the sorted chains end before `start`. */
 static uint32_t ending_before(const struct chain *chains, uint32_t count, uint64_t start)
 {
-    uint32_t low = 0, high = count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (chains[middle].end < start)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, count, chains[i].end < start);
 }
 
 static bool order_chains(struct judge *judge, const struct lineage_item *item, uint32_t count)

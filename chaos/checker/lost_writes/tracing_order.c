@@ -12,6 +12,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/search.h"
 
 enum harm { HARMLESS, PERHAPS_HARMFUL, HARMFUL };
 
@@ -119,15 +120,7 @@ static bool has_created(const struct tracing *tracing, const struct versions_ent
 static uint32_t place_of(struct tracing_line line, const struct versions_entry *entry)
 {
     check(line.count > 0);
-    uint32_t low = 0, high = line.count - 1;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (versions_order(line.at[middle], entry) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, line.count - 1, versions_order(line.at[i], entry) < 0);
 }
 
 /* What the loss of a version does, if its twin stands. A try that only its body joins to the call

@@ -5,6 +5,7 @@
 
 #include "chaos/checker/measure/outcome.h"
 #include "conflict/base/array.h"
+#include "conflict/base/search.h"
 
 struct write_fate { /* all zero: the write is not missing */
     uint8_t harm;
@@ -87,15 +88,8 @@ void affected_tracer_deinit(struct affected_tracer *tracer)
 static uint32_t find_first_claim(const struct affected_tracer *tracer,
                                  const struct operation_id *id)
 {
-    uint32_t first = 0, end = tracer->outcome->versions->claim_count;
-    while (first < end) {
-        uint32_t middle = first + (end - first) / 2;
-        if (operation_id_compare(&tracer->claims[middle]->id, id) < 0)
-            first = middle + 1;
-        else
-            end = middle;
-    }
-    return first;
+    return partition_point(i, tracer->outcome->versions->claim_count,
+                           operation_id_compare(&tracer->claims[i]->id, id) < 0);
 }
 
 static int by_item(const void *a, const void *b)

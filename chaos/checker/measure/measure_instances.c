@@ -5,6 +5,7 @@
 #include "chaos/checker/measure/measure.h"
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
+#include "conflict/base/search.h"
 
 #define PAUSE_NS UINT64_C(1000000000)
 #define IDLE_NS UINT64_C(250000000) /* a move without a ttl fits between any two requests */
@@ -64,12 +65,7 @@ static struct moments list_requests(const struct outcome *outcome, uint8_t regio
 
 static uint32_t count_before(const struct moments *moments, uint64_t at_ns)
 {
-    uint32_t low = 0;
-    for (uint32_t high = moments->count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        *(moments->at[middle] < at_ns ? &low : &high) = middle + (moments->at[middle] < at_ns);
-    }
-    return low;
+    return partition_point(i, moments->count, moments->at[i] < at_ns);
 }
 
 /* 0: there is none. */

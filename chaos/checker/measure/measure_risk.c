@@ -3,6 +3,7 @@
  * moment. Like the RPO, the count of several tables is their sum. */
 
 #include "chaos/checker/measure/measure.h"
+#include "conflict/base/search.h"
 #include "region/state/risk_sample.h"
 
 static bool is_asked(const struct scenario_texts *tables, uint64_t hash)
@@ -29,15 +30,7 @@ static void raise_to(struct range *range, struct range other)
 /* Counts the peaks of the tables up to this hash. They are sorted by it. */
 static uint32_t count_up_to(const struct evidence *evidence, uint64_t hash)
 {
-    uint32_t low = 0, high = evidence->peak_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (evidence->peaks[middle].table <= hash)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, evidence->peak_count, evidence->peaks[i].table <= hash);
 }
 
 /* The peak of one Region; it is `measured` if one of the tables was written there. Only the sum of

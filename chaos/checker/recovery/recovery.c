@@ -11,6 +11,7 @@
 #include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
+#include "conflict/base/search.h"
 
 #define HANG_NS UINT64_C(1000000000)
 
@@ -100,15 +101,8 @@ uint32_t recovery_join_disturbances(struct disturbance *disturbances, uint32_t c
 /* Counts the disturbances that began before the operation ended. */
 static uint32_t count_begun(const struct recovery_history *history, const struct operation *row)
 {
-    uint32_t low = 0;
-    for (uint32_t high = history->disturbance_count; low < high;) {
-        uint32_t middle = low + (high - low) / 2;
-        if (history->disturbances[middle].from_ns < row->end_ns)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, history->disturbance_count,
+                           history->disturbances[i].from_ns < row->end_ns);
 }
 
 /* Of equal starts, the failure comes last, as that can only delay the recovery. */

@@ -6,6 +6,7 @@
 
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
+#include "conflict/base/search.h"
 
 static uint32_t scope_of(const struct stop *stop)
 {
@@ -55,17 +56,10 @@ static uint32_t find_in(const struct stops *stops, uint8_t region, uint16_t tabl
                         const struct history_op *op)
 {
     const struct stop end = {region, table, .from_ns = op->return_ns};
-    uint32_t low = 0, high = stops->count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (by_scope(&stops->at[middle], &end) <= 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low > 0 && scope_of(&stops->at[low - 1]) == scope_of(&end) &&
-                   stops->at[low - 1].to_ns > op->intended_ns
-               ? low - 1
+    uint32_t after = partition_point(i, stops->count, by_scope(&stops->at[i], &end) <= 0);
+    return after > 0 && scope_of(&stops->at[after - 1]) == scope_of(&end) &&
+                   stops->at[after - 1].to_ns > op->intended_ns
+               ? after - 1
                : stops->count;
 }
 

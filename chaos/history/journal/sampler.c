@@ -10,6 +10,7 @@
 #include "chaos/history/journal/history_internal.h"
 #include "conflict/base/array.h"
 #include "conflict/base/hash.h"
+#include "conflict/base/search.h"
 #include "conflict/hlc.h"
 #include "region/item/item_json.h"
 
@@ -119,15 +120,9 @@ void sampler_deinit(struct sampler *sampler)
 static bool meets_mark(struct sampler *sampler, uint64_t subject, const struct history_op *read)
 {
     const struct sampler_mark end = {subject, .at_ns = read->return_ns};
-    uint32_t low = 0, high = sampler->mark_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (mark_order(&sampler->marks[middle], &end) <= 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    struct sampler_mark *mark = low > 0 ? &sampler->marks[low - 1] : NULL;
+    uint32_t after =
+        partition_point(i, sampler->mark_count, mark_order(&sampler->marks[i], &end) <= 0);
+    struct sampler_mark *mark = after > 0 ? &sampler->marks[after - 1] : NULL;
     if (mark == NULL || mark->subject != subject || read->intended_ns > mark->first_ns)
         return false;
     if (read->intended_ns >= mark->at_ns)

@@ -9,6 +9,7 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
+#include "conflict/base/search.h"
 #include "conflict/record.h"
 #include "region/table/description_wire.h"
 
@@ -79,15 +80,7 @@ void derived_cache_free(struct derived_cache *cache)
 /* The first row by key that is not below `key`. */
 static uint32_t seek(const struct derived_batch *batch, struct bytes key)
 {
-    uint32_t low = 0, high = batch->row_count;
-    while (low < high) {
-        uint32_t middle = low + (high - low) / 2;
-        if (bytes_compare(batch->by_key[middle]->key, key) < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    return partition_point(i, batch->row_count, bytes_compare(batch->by_key[i]->key, key) < 0);
 }
 
 const struct derived_row *derived_find(const struct derived_batch *batch, struct bytes key)

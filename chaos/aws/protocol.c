@@ -90,8 +90,7 @@ static bool is_unsigned_call(const struct aws_service *service, const struct htt
 {
     struct bytes target = http_request_header(request, "x-amz-target"), path = request->path;
     if (target.len > 0)
-        return service->target != NULL &&
-               memmem(target.at, target.len, service->target, strlen(service->target)) != NULL;
+        return service->target != NULL && text_contains(target, service->target);
     if (service->protocol == AWS_REST)
         return path.len > strlen("/2015-03-31/") && bytes_starts_with(path, bytes_literal("/20")) &&
                path.at[strlen("/2015")] == '-' && !cors_is_preflight(request);

@@ -214,8 +214,7 @@ static bool read_body(struct request_list *list, const char *text, bool reads_fi
 
 static bool has_mark(struct bytes text)
 {
-    return text.len > 0 &&
-           memmem(text.at, text.len, REQUEST_ID_MARK, strlen(REQUEST_ID_MARK)) != NULL;
+    return text_contains(text, REQUEST_ID_MARK);
 }
 
 static bool read_request(struct request_list *list, const char *text, bool reads_files,

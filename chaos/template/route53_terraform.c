@@ -44,18 +44,11 @@ static const struct node *take_member(const struct node *map, const char **addre
     return node_find(map, word);
 }
 
-static bool take_prefix(const char **text, const char *prefix)
-{
-    bool has = strncmp(*text, prefix, strlen(prefix)) == 0;
-    *text += has ? strlen(prefix) : 0;
-    return has;
-}
-
 /* Returns the configuration of the address's module, or NULL. The address keeps only the rest. */
 static const struct node *take_module(const struct node *document, const char **address)
 {
     const struct node *module = node_find(node_find(document, "configuration"), "root_module");
-    while (module != NULL && take_prefix(address, "module."))
+    while (module != NULL && text_skip_prefix(address, "module."))
         module = node_find(take_member(node_find(module, "module_calls"), address), "module");
     return module;
 }
@@ -117,16 +110,16 @@ static void trace(struct tracer *tracer, const struct node *module, const struct
     for (const struct node *at = references->first; at && at->text && spend(tracer->plans, 1);
          previous = at->text, at = at->next) {
         const char *rest = at->text;
-        if (take_prefix(&previous, rest) && (*previous == '.' || *previous == '['))
+        if (text_skip_prefix(&previous, rest) && (*previous == '.' || *previous == '['))
             continue; /* each reference is followed by its prefixes */
-        if (take_prefix(&rest, CHECK_TYPE "."))
+        if (text_skip_prefix(&rest, CHECK_TYPE "."))
             add_name(tracer, module, at->text, true);
-        else if (take_prefix(&rest, "module."))
+        else if (text_skip_prefix(&rest, "module."))
             trace_outputs(tracer, module, rest, depth + 1);
-        else if (take_prefix(&rest, "each.value"))
+        else if (text_skip_prefix(&rest, "each.value"))
             trace(tracer, module, node_find(expression->parent->parent, "for_each_expression"),
                   depth + 1);
-        else if (take_prefix(&rest, "var.") && strcmp(module->key, "module") == 0)
+        else if (text_skip_prefix(&rest, "var.") && strcmp(module->key, "module") == 0)
             trace(tracer, module->parent->parent->parent,
                   take_member(node_find(module->parent, "expressions"), &rest), depth + 1);
     }

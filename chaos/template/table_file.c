@@ -328,11 +328,6 @@ static bool is_about_tables(const struct node *node)
     return serverless_is(node) || terraform_is(node);
 }
 
-static bool mentions(struct bytes text, const char *word)
-{
-    return text.len > 0 && memmem(text.at, text.len, word, strlen(word)) != NULL;
-}
-
 /* Whether a file that was refused is of another kind, such as a package.json. If it mentions
  * tables, it is rather a template with a mistake, and to skip it would hide that. */
 static bool is_foreign(struct bytes text)
@@ -344,12 +339,12 @@ static bool is_foreign(struct bytes text)
     struct node *documents[DOCUMENTS_MAX];
     uint32_t count;
     for (size_t i = 0; i < array_len(words); i++)
-        if (mentions(text, words[i]))
+        if (text_contains(text, words[i]))
             return false;
     if (text.len > TABLE_FILE_BYTES_MAX ||
         !document_parse(&arena, "", text, DOCUMENT_FULL | DOCUMENT_LARGE | DOCUMENT_REPEATS,
                         documents, &count, &ignored))
-        return !mentions(text, "Resources") && !mentions(text, "resources:");
+        return !text_contains(text, "Resources") && !text_contains(text, "resources:");
     for (uint32_t i = 0; i < count; i++)
         if (is_about_tables(documents[i]))
             return false;

@@ -3,6 +3,7 @@
 
 #include "chaos/aws/lambda/payload.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "conflict/base/array.h"
 #include "region/api/json/json_scan.h"
 #include "region/api/shape/stream_names.h"
@@ -149,8 +150,7 @@ void batcher_write_event(const struct batcher_lane *lane, uint32_t count, struct
 static bool has_member(struct bytes body, const char *name)
 {
     struct bytes value;
-    return body.len > 0 && memmem(body.at, body.len, name, strlen(name)) != NULL &&
-           (!payload_find(body, name, &value) || value.len > 0);
+    return text_contains(body, name) && (!payload_find(body, name, &value) || value.len > 0);
 }
 
 /* A function may return an object that looks like an error. So a body tells an error only where

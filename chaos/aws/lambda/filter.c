@@ -5,13 +5,9 @@
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "region/api/json/json.h"
 
 static bool rule_matches(json_t *rule, const json_t *value);
-
-static struct bytes text_of(const json_t *value)
-{
-    return bytes_make(json_string_value(value), json_string_length(value));
-}
 
 /* ---- Operators. `value` is NULL if the record has no leaf there. ---- */
 
@@ -32,12 +28,12 @@ static bool exists(json_t *operand, const json_t *value)
 
 static bool has_prefix(json_t *operand, const json_t *value)
 {
-    return json_is_string(value) && bytes_starts_with(text_of(value), text_of(operand));
+    return json_is_string(value) && bytes_starts_with(json_text(value), json_text(operand));
 }
 
 static bool has_suffix(json_t *operand, const json_t *value)
 {
-    struct bytes text = text_of(value), end = text_of(operand);
+    struct bytes text = json_text(value), end = json_text(operand);
     return json_is_string(value) && text.len >= end.len &&
            bytes_equal(bytes_make(text.at + text.len - end.len, end.len), end);
 }
@@ -49,7 +45,7 @@ static int lower(uint8_t letter)
 
 static bool equals_in_any_case(json_t *operand, const json_t *value)
 {
-    struct bytes a = text_of(value), b = text_of(operand);
+    struct bytes a = json_text(value), b = json_text(operand);
     bool equal = json_is_string(value) && a.len == b.len;
     for (size_t i = 0; equal && i < a.len; i++)
         equal = lower(a.at[i]) == lower(b.at[i]);
@@ -67,7 +63,7 @@ static unsigned orders_of(const json_t *sign)
                                         [BELOW | EQUAL] = "<=",
                                         [ABOVE | EQUAL] = ">="};
     for (unsigned i = 0; i < array_len(signs); i++)
-        if (signs[i] != NULL && bytes_is(text_of(sign), signs[i]))
+        if (signs[i] != NULL && bytes_is(json_text(sign), signs[i]))
             return i;
     return 0;
 }

@@ -23,11 +23,6 @@ bool document_read_file(const char *path, size_t len_max, struct buf *to, struct
            text_fail(error, "%s: cannot be read: %s\n", path, strerror(errno));
 }
 
-static bool contains(struct bytes text, const char *part)
-{
-    return text.len > 0 && memmem(text.at, text.len, part, strlen(part)) != NULL;
-}
-
 /* ---- JSON ---- */
 
 static_assert((int)JSON_LIMIT_VALUES_MAX >= DOCUMENT_LARGE_NODES_MAX,
@@ -53,7 +48,7 @@ static unsigned long escaped_unit(const uint8_t *escape)
 
 struct bytes document_join_surrogates(struct arena *arena, struct bytes text)
 {
-    if (!contains(text, "\\u") || !is_json(text))
+    if (!text_contains(text, "\\u") || !is_json(text))
         return text;
     /* In valid JSON a low surrogate follows each high one. */
     cleanup(buf_deinit) struct buf joined = {0};
@@ -107,7 +102,7 @@ static const char *find_slip(struct bytes line)
     size_t word = 0;
     while (word < line.len && (isalnum(line.at[word]) || line.at[word] == '_'))
         word++;
-    if (bytes_starts_with(line, bytes_literal("\xc2\xa0")) || contains(line, ":\xc2\xa0"))
+    if (bytes_starts_with(line, bytes_literal("\xc2\xa0")) || text_contains(line, ":\xc2\xa0"))
         return "this line has a no-break space (U+00A0): write a plain space";
     if (word > 0 && word + 1 < line.len && line.at[word] == ':' && !isspace(line.at[word + 1]))
         return "a space must follow the colon";

@@ -30,13 +30,6 @@ static bool read_pair(const char *text, json_t *to, struct buf *error)
 
 /* ---- Several in one text ---- */
 
-static bool skip(const char **at, const char *prefix)
-{
-    bool found = strncmp(*at, prefix, strlen(prefix)) == 0;
-    *at += found ? strlen(prefix) : 0;
-    return found;
-}
-
 /* Whether the next word of the text begins with NAME=. */
 static bool precedes_pair(const char *text)
 {
@@ -48,7 +41,7 @@ static bool precedes_pair(const char *text)
 
 static bool ends_value(const char *text)
 {
-    return precedes_pair(text) || skip(&text, NOT_PREVIOUS);
+    return precedes_pair(text) || text_skip_prefix(&text, NOT_PREVIOUS);
 }
 
 /* Takes a value up to its closing quote, or else up to the next pair. A backslash keeps a comma, a
@@ -63,22 +56,23 @@ static bool take_value(const char **at, struct buf *to)
         for (; isspace((uint8_t) * *at) && isspace((uint8_t)(*at)[1]); ++*at)
             buf_append_u8(to, (uint8_t)(*at)[1]);
     }
-    return quote == 0 || skip(at, (char[]){quote, 0});
+    return quote == 0 || text_skip_prefix(at, (char[]){quote, 0});
 }
 
 static bool read_pairs(const char *text, json_t *to, struct buf *error)
 {
     for (const char *at = text; *(at += strspn(at, SPACES)) != 0;) {
         struct buf value cleanup(buf_deinit) = {0};
-        bool is_long = skip(&at, KEY "=");
+        bool is_long = text_skip_prefix(&at, KEY "=");
         const struct bytes name = bytes_make(at, strcspn(at, is_long ? "," SPACES : "=" SPACES));
         at += name.len;
-        if (name.len == 0 || !skip(&at, is_long ? "," VALUE "=" : "=") || !take_value(&at, &value))
+        if (name.len == 0 || !text_skip_prefix(&at, is_long ? "," VALUE "=" : "=") ||
+            !take_value(&at, &value))
             return text_fail(error,
                              "expected --parameters NAME=VALUE or " KEY "=NAME," VALUE
                              "=VALUE, came '%.256s'\n",
                              text);
-        (void)skip(&at, NOT_PREVIOUS);
+        (void)text_skip_prefix(&at, NOT_PREVIOUS);
         if (!set(to, name, buf_view(&value), error))
             return false;
     }
@@ -87,7 +81,7 @@ static bool read_pairs(const char *text, json_t *to, struct buf *error)
 
 static bool is_long_form(const char *text)
 {
-    return skip(&text, KEY "=");
+    return text_skip_prefix(&text, KEY "=");
 }
 
 static bool is_json(const char *text)
@@ -133,7 +127,7 @@ void parameters_append(json_t **texts, const char *name, const char *value)
 
 const char *parameters_file(const char *text)
 {
-    return skip(&text, "file://") ? text : NULL;
+    return text_skip_prefix(&text, "file://") ? text : NULL;
 }
 
 /* Reads a member of a mapping, or an element of the lists of `create-stack` and `deploy`. */

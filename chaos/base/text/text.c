@@ -113,6 +113,18 @@ bool text_take_prefix(struct bytes *from, const char *prefix)
     return bytes_starts_with(*from, bytes_text(prefix)) && bytes_take(from, strlen(prefix), &taken);
 }
 
+bool text_skip_prefix(const char **from, const char *prefix)
+{
+    bool found = strncmp(*from, prefix, strlen(prefix)) == 0;
+    *from += found ? strlen(prefix) : 0;
+    return found;
+}
+
+bool text_contains(struct bytes text, const char *part)
+{
+    return text.len > 0 && memmem(text.at, text.len, part, strlen(part)) != NULL;
+}
+
 struct bytes text_skip_byte_order_mark(struct bytes text)
 {
     (void)text_take_prefix(&text, "\xef\xbb\xbf");

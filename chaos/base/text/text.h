@@ -38,6 +38,9 @@ void text_append_shell_word(struct buf *to, const char *word);
 const char *text_read_shell_word(const char *at, struct buf *to);
 /* False: `from` does not begin so, and is unchanged. */
 bool text_take_prefix(struct bytes *from, const char *prefix);
+/* The same for a string. */
+bool text_skip_prefix(const char **from, const char *prefix);
+bool text_contains(struct bytes text, const char *part);
 /* Skips the byte order mark of UTF-8, which some Windows programs put before a text. */
 struct bytes text_skip_byte_order_mark(struct bytes text);
 /* A whole number up to max, decimal digits only. */

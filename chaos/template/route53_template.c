@@ -35,19 +35,6 @@ static const char *copy_reason(struct stack *stack)
     return bytes_copy_text(stack->scope.arena, bytes_text(stack->scope.reason));
 }
 
-/* Finds the key in the mapping, or in those that YAML's merge key adds to it. */
-static const struct node *find_merged(const struct node *map, const char *key)
-{
-    const struct node *found = node_find(map, key), *merged = node_find(map, "<<");
-    if (found != NULL || merged == NULL)
-        return found;
-    if (merged->kind != NODE_LIST)
-        return find_merged(merged, key);
-    for (const struct node *at = merged->first; at != NULL && found == NULL; at = at->next)
-        found = find_merged(at, key);
-    return found;
-}
-
 /* Evaluates the value at a path below the mapping. */
 static struct route53_value read_value(struct stack *stack, const struct node *node,
                                        const char *path)
@@ -56,7 +43,7 @@ static struct route53_value read_value(struct stack *stack, const struct node *n
     while (node != NULL && *path != 0) {
         char *key cleanup(text_release) = xstrndup(path, strcspn(path, "."));
         path += strlen(key) + (path[strlen(key)] == '.');
-        node = find_merged(node, key);
+        node = node_find_merged(node, key);
         line = node != NULL ? node->key_line : 0;
         if (node != NULL && node->repeated)
             return (struct route53_value){NULL, "a key is here twice", line};
@@ -150,7 +137,7 @@ static void read_route(struct stack *stack, struct route53_resource route,
     if (kept != NULL)
         route53_add_name(kept, route.is_check
                                    ? own_name(stack, route.name)
-                                   : trace(stack, find_merged(properties, "HealthCheckId")));
+                                   : trace(stack, node_find_merged(properties, "HealthCheckId")));
 }
 
 static void read_resource(struct stack *stack, const struct node *resource)
@@ -167,7 +154,7 @@ static void read_resource(struct stack *stack, const struct node *resource)
     if (!has_type(resource, GROUP_TYPE)) {
         read_route(stack, route, properties);
     } else if (template_evaluate(scope, properties, &properties) &&
-               template_evaluate(scope, find_merged(properties, "RecordSets"), &records)) {
+               template_evaluate(scope, node_find_merged(properties, "RecordSets"), &records)) {
         for (const struct node *at = records ? records->first : NULL; at != NULL; at = at->next) {
             route.line = at->line;
             read_route(stack, route, at);

@@ -51,23 +51,10 @@ static const struct node *no_value(struct service *service)
 
 /* ---- Addresses ---- */
 
-/* Also looks into the mappings that YAML's << merges. */
-static const struct node *find_merged(const struct node *map, const char *key)
-{
-    const struct node *found = node_find(map, key), *merged = node_find(map, "<<");
-    if (found != NULL || merged == NULL)
-        return found;
-    if (merged->kind == NODE_MAP)
-        return find_merged(merged, key);
-    for (const struct node *at = merged->first; at != NULL && found == NULL; at = at->next)
-        found = find_merged(at, key);
-    return found;
-}
-
 static const struct node *find_child(const struct node *node, const char *key)
 {
     if (node->kind != NODE_LIST)
-        return find_merged(node, key);
+        return node_find_merged(node, key);
     char *end;
     unsigned long index = strtoul(key, &end, 10);
     const struct node *at = *end == 0 ? node->first : NULL;
@@ -93,7 +80,7 @@ static const struct node *follow(struct service *service, const struct node *nod
 
 const struct node *service_find_setting(struct service *service, const char *key)
 {
-    const struct node *value = find_merged(follow(service, service->root, "provider"), key);
+    const struct node *value = node_find_merged(follow(service, service->root, "provider"), key);
     return value != NULL && !node_is_null(value) ? value : NULL;
 }
 
@@ -205,7 +192,7 @@ static const struct node *from_self(struct service *service, const char *address
     if (strcmp(address, "service") == 0 || strcmp(address, "service.name") == 0)
         address =
             node_find(node_find(service->root, "service"), "name") ? "service.name" : "service";
-    if ((!stage && !region) || find_merged(node_find(service->root, "provider"), address + 9))
+    if ((!stage && !region) || node_find_merged(node_find(service->root, "provider"), address + 9))
         return follow(service, service->root, address);
     bool has_fallback = service->has_fallback;
     const struct node *value = follow(service, service->root, address);

@@ -52,12 +52,6 @@ static const char *text_of(const struct node *map, const char *key)
     return value != NULL && value->text != NULL ? value->text : "";
 }
 
-static const struct node *first_of(const struct node *map, const char *key)
-{
-    const struct node *value = node_find(map, key);
-    return value != NULL ? value->first : NULL;
-}
-
 static const char *join(struct terraform *terraform, const char *a, const char *b, const char *c)
 {
     struct buf text cleanup(buf_deinit) = {0};
@@ -100,20 +94,22 @@ static void add_resource(struct terraform *terraform, const struct node *resourc
 /* A deposed object is the old one of a resource that is being replaced. */
 static void add_module(struct terraform *terraform, const struct node *module)
 {
-    for (const struct node *at = first_of(module, "resources"); at != NULL; at = at->next)
+    for (const struct node *at = node_find_first(module, "resources"); at != NULL; at = at->next)
         if (node_find(at, "deposed_key") == NULL)
             add_resource(terraform, at, text_of(at, "address"), node_find(at, "values"));
-    for (const struct node *at = first_of(module, "child_modules"); at != NULL; at = at->next)
+    for (const struct node *at = node_find_first(module, "child_modules"); at != NULL;
+         at = at->next)
         add_module(terraform, at);
 }
 
 static void add_state(struct terraform *terraform, const struct node *state)
 {
-    for (const struct node *at = first_of(state, "resources"); at != NULL; at = at->next) {
+    for (const struct node *at = node_find_first(state, "resources"); at != NULL; at = at->next) {
         const char *address = join(terraform, text_of(at, "type"), ".", text_of(at, "name"));
         if (*text_of(at, "module") != 0)
             address = join(terraform, text_of(at, "module"), ".", address);
-        for (const struct node *one = first_of(at, "instances"); one != NULL; one = one->next)
+        for (const struct node *one = node_find_first(at, "instances"); one != NULL;
+             one = one->next)
             if (node_find(one, "deposed") == NULL)
                 add_resource(terraform, at, address, node_find(one, "attributes"));
     }
@@ -128,7 +124,7 @@ static bool is_reference_to_table(const struct node *node)
 static void add_configuration(struct terraform *terraform, const struct node *module,
                               const char *prefix)
 {
-    for (const struct node *at = first_of(module, "resources"); at != NULL; at = at->next) {
+    for (const struct node *at = node_find_first(module, "resources"); at != NULL; at = at->next) {
         const struct node *expressions = node_find(at, "expressions");
         bool is_own = strncmp(text_of(at, "type"), TABLE_TYPE, strlen(TABLE_TYPE)) == 0;
         if (is_own || (expressions != NULL && template_holds(expressions, is_reference_to_table)))
@@ -136,7 +132,8 @@ static void add_configuration(struct terraform *terraform, const struct node *mo
                                 join(terraform, prefix, "", text_of(at, "address")),
                                 is_own ? translate_node(at) : json_true());
     }
-    for (const struct node *at = first_of(module, "module_calls"); at && at->key; at = at->next)
+    for (const struct node *at = node_find_first(module, "module_calls"); at && at->key;
+         at = at->next)
         add_configuration(terraform, node_find(at, "module"),
                           join(terraform, prefix, "module.", join(terraform, at->key, ".", "")));
 }
@@ -224,7 +221,7 @@ static const char *evaluate(struct terraform *terraform, const struct node *expr
 {
     const struct node *call = find_call(terraform, module_address);
     for (bool at_root = *module_address == 0;; at_root = call == NULL) {
-        const struct node *reference = first_of(expression, "references");
+        const struct node *reference = node_find_first(expression, "references");
         if (!reference || reference->next || !reference->text ||
             strncmp(reference->text, "var.", 4) != 0)
             return text_of(expression, "constant_value");
@@ -442,7 +439,7 @@ void terraform_read(struct reader *reader, struct template_scope *scope,
     }
     add_configuration(&terraform, node_find(node_find(document, "configuration"), "root_module"),
                       "");
-    for (const struct node *at = first_of(document, "resource_changes"); at; at = at->next) {
+    for (const struct node *at = node_find_first(document, "resource_changes"); at; at = at->next) {
         const struct resource changed = {.address = text_of(at, "address")};
         if (node_has_text(node_find(at, "type"), TABLE_TYPE))
             terraform_check_unknowns(

@@ -9,12 +9,6 @@
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
-static const struct node *first_of(const struct node *map, const char *key)
-{
-    const struct node *value = node_find(map, key);
-    return value != NULL ? value->first : NULL;
-}
-
 static void note(struct reader *reader, struct table_plans *plans, const struct node *change,
                  const char *what)
 {
@@ -69,20 +63,22 @@ void terraform_check_unknowns(struct reader *reader, struct table_plans *plans,
     const struct node *unknown = node_find(node_find(change, "change"), "after_unknown");
     if (node_has_text(node_find(unknown, "replica"), "true"))
         reader_fail(reader, change, "only an apply knows the replicas: give the state after it");
-    if (has_unknown(node_find(first_of(unknown, "ttl"), "attribute_name")) &&
+    if (has_unknown(node_find(node_find_first(unknown, "ttl"), "attribute_name")) &&
         node_has_text(
-            node_find(first_of(node_find(node_find(change, "change"), "after"), "ttl"), "enabled"),
+            node_find(node_find_first(node_find(node_find(change, "change"), "after"), "ttl"),
+                      "enabled"),
             "true"))
         reader_fail(reader, change,
                     "only an apply knows the attribute of ttl: give the state after it");
     if (node_has_text(node_find(unknown, "global_secondary_index"), "true"))
         check_unknown_indexes(reader, plans, change, expressions);
-    for (const struct node *at = first_of(unknown, "global_secondary_index"); at; at = at->next)
+    for (const struct node *at = node_find_first(unknown, "global_secondary_index"); at;
+         at = at->next)
         if (has_unknown(node_find(at, "range_key")))
             note(reader, plans, change, "an index's key");
     for (size_t i = 0; i < array_len(settings); i++) {
         const char *key = settings[i].key;
-        if (!has_unknown(settings[i].is_block ? node_find(first_of(unknown, key), "enabled")
+        if (!has_unknown(settings[i].is_block ? node_find(node_find_first(unknown, key), "enabled")
                                               : node_find(unknown, key)))
             continue;
         if (settings[i].is_needed)

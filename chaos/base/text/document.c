@@ -356,6 +356,24 @@ const struct node *node_find(const struct node *map, const char *key)
     return NULL;
 }
 
+const struct node *node_find_merged(const struct node *map, const char *key)
+{
+    const struct node *found = node_find(map, key), *merged = node_find(map, "<<");
+    if (found != NULL || merged == NULL)
+        return found;
+    if (merged->kind != NODE_LIST)
+        return node_find_merged(merged, key);
+    for (const struct node *at = merged->first; at != NULL && found == NULL; at = at->next)
+        found = node_find_merged(at, key);
+    return found;
+}
+
+const struct node *node_find_first(const struct node *map, const char *key)
+{
+    const struct node *value = node_find(map, key);
+    return value != NULL ? value->first : NULL;
+}
+
 bool node_has_text(const struct node *node, const char *text)
 {
     return node != NULL && node->kind == NODE_SCALAR && strcmp(node->text, text) == 0;

@@ -60,6 +60,10 @@ bool document_parse(struct arena *arena, const char *file, struct bytes text, un
                     struct node *ret[DOCUMENTS_MAX], uint32_t *ret_count, struct buf *error);
 /* NULL if the mapping has no such key, or the node is no mapping. */
 const struct node *node_find(const struct node *map, const char *key);
+/* The same, but also looks into the mappings that YAML's << merges. */
+const struct node *node_find_merged(const struct node *map, const char *key);
+/* Finds the first element of the key's value. NULL: there is none. */
+const struct node *node_find_first(const struct node *map, const char *key);
 /* Whether the node, which may be NULL, is a scalar with that text. */
 bool node_has_text(const struct node *node, const char *text);
 /* No value is written: `key:`, `~` or `null`. */

@@ -6,6 +6,7 @@
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/front_door/door_record.h"
+#include "chaos/front_door/door_route.h"
 #include "net/cors.h"
 #include "region/api/service.h"
 #include "region/api/sigv4.h"
@@ -72,17 +73,13 @@ const struct aws_operation *aws_operation_find(const struct aws_operation *table
 /* The services that a Region shares are known as it knows them. Empty: the request is unsigned. */
 static struct bytes signing_name(const struct http_request *request)
 {
-    struct sigv4 signature;
     enum op_service service;
     struct bytes name;
     if (api_service_find(http_request_header(request, "x-amz-target"), &service, &name))
         return bytes_text(api_service(service)->signing_name);
     if (door_is_for_cloudwatch(request))
         return bytes_literal("monitoring");
-    return sigv4_read(http_request_header(request, "authorization"), request->path, &signature) &&
-                   signature.credential_whole
-               ? signature.service
-               : BYTES_NONE;
+    return door_signed_service(request);
 }
 
 /* The paths of a REST service begin with the date of a version, as in /2015-03-31/. */

@@ -18,8 +18,7 @@
 
 enum { NAME_SHOWN_MAX = 64 };
 
-/* Empty for an unsigned request. */
-static struct bytes signed_service(const struct http_request *request)
+struct bytes door_signed_service(const struct http_request *request)
 {
     struct sigv4 signature;
     return sigv4_read(http_request_header(request, "authorization"), request->path, &signature) &&
@@ -36,7 +35,7 @@ static bool is_for_other_service(const struct http_request *request)
     if (bytes_starts_with(target, bytes_literal("DynamoDB")) ||
         api_service_find(target, &service, &name))
         return false;
-    name = signed_service(request);
+    name = door_signed_service(request);
     return name.len > 0
                ? !bytes_is(name, "dynamodb")
                : target.len > 0 || http_request_header(request, "amz-sdk-invocation-id").len > 0;
@@ -187,7 +186,7 @@ static const struct envelope *find_envelope(const struct http_request *request)
                                            {"cloudfront", "<ErrorResponse>", "</ErrorResponse>"},
                                            {"route53", "<ErrorResponse>", "</ErrorResponse>"}};
     for (size_t i = 0; i < array_len(rows); i++)
-        if (bytes_is(signed_service(request), rows[i].service))
+        if (bytes_is(door_signed_service(request), rows[i].service))
             return &rows[i];
     bool query = bytes_starts_with(http_request_header(request, "content-type"),
                                    bytes_literal("application/x-www-form-urlencoded"));
@@ -199,7 +198,7 @@ static void record_service(struct door_route *route, struct exchange *exchange, 
 {
     const struct http_request *request = exchange_request(exchange);
     struct buf message cleanup(buf_deinit) = {0};
-    struct bytes name = signed_service(request);
+    struct bytes name = door_signed_service(request);
     if (name.len == 0)
         name = http_request_header(request, "x-amz-target");
     buf_append_text(&message, TALLY_UNKNOWN_SERVICE);

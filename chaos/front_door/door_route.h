@@ -49,5 +49,7 @@ enum door_choice {
 enum door_choice door_choose(struct cluster *cluster, const struct http_request *request,
                              const struct region_process *only, struct bytes *ret_signed_for,
                              struct bytes *ret_named, struct region_process **ret);
+/* Reads the service that the request is signed for. Empty for an unsigned request. */
+struct bytes door_signed_service(const struct http_request *request);
 
 #endif

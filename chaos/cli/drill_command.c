@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* `tidemark drill` takes its cluster's settings from a file or a running cluster, and runs. */
+/* Makes a drill's plan from its options, checks that they fit together, and starts its runs. */
 
 #include "chaos/cli/drill_command.h"
 

@@ -2,8 +2,7 @@
 #ifndef CLI_DRILL_COMMAND_H
 #define CLI_DRILL_COMMAND_H
 
-/* `tidemark drill` takes a Region away from a program. It writes a scenario for each outage, and
- * runs it as `tidemark chaos run` does. */
+/* Reads the command line and the file of `tidemark drill` into a plan (chaos/drill/plan.h). */
 
 #include "chaos/cli/command.h"
 #include "chaos/cli/thresholds.h"

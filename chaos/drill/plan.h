@@ -45,17 +45,17 @@ struct drill_plan {
     json_t *values;                     /* named_values.h */
 };
 
-/* drill_scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
+/* scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
 void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
                           uint64_t seed, struct buf *to);
 /* Returns the length of that scenario's phases, without the wait for the program. */
 uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage);
 
-/* drill_tables.c fits the plan and the settings to the tables of the files. With `takes_regions`,
+/* tables.c fits the plan and the settings to the tables of the files. With `takes_regions`,
  * the cluster gets their Regions. False: it has printed a refusal. */
 bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config *config);
 
-/* drill_routing.c. The first sets the times that the user has not given. */
+/* timing.c. The first sets the times that the user has not given. */
 void drill_fit_times(struct drill_plan *plan, const struct service_settings *service);
 /* Prints a note if the outage ends before the routing can have moved all users. */
 void drill_note_short_outage(const struct drill_plan *plan, const struct service_settings *service);

@@ -2,10 +2,9 @@
 #ifndef SERVICE_INSTANCES_H
 #define SERVICE_INSTANCES_H
 
-/* The user's service, with an instance in each Region and the load balancer before them. An
- * instance is one Region's part: its instance, its health check and its routing control. An
- * instance shares the fate of its Region's process. Only the cluster's configuration names commands
- * and addresses.
+/* The user's service: an instance in each Region, and the load balancer before them. Each instance
+ * has a health check and a routing control, and shares the fate of its Region's process. Only the
+ * cluster's configuration names commands and addresses.
  *
  * Each function that takes `struct instances` also takes NULL, which is a cluster without a
  * service.

@@ -2,8 +2,8 @@
 #ifndef SERVICE_INSTANCES_INTERNAL_H
 #define SERVICE_INSTANCES_INTERNAL_H
 
-/* instances.c has the life of the whole, instance.c the process of one instance, and
- * load_balancer.c the users' requests, the health checks and the routing controls. */
+/* instances.c starts and stops the whole service, and instance.c the process of one instance.
+ * load_balancer.c has the users' requests, the health checks and the routing controls. */
 
 #include "chaos/base/text/text.h"
 #include "chaos/service/instances.h"

@@ -120,7 +120,7 @@ const char *comparison_conclusion(enum outcome_exit exit, bool warned);
 /* Whether the row's lost writes get a mark, because --rpo does not judge them. */
 bool comparison_marks_lost(const struct row *row);
 
-/* ---- forms.c, form_json.c and page.c. Links to the runs start at the folder `base` ---- */
+/* ---- print.c, print_json.c and page.c. Links to the runs start at the folder `base` ---- */
 
 /* Appends the relative URL of the page of the row's run. False: it has none, or `base` is NULL. */
 bool comparison_link(const struct row *row, const char *base, struct buf *to);

@@ -210,7 +210,7 @@ class Routing(unittest.TestCase):
             for strike, mend in ("kill", "restart"), ("pause", "resume"):
                 cluster.act(USA, strike)
                 self.assertIsNone(cluster.visit("/status/201", timeout=0.2))
-                wait_until("the load balancer has counted it", lambda: cluster.copy(USA)["bad"] > cluster.copy(USA)["good"])
+                wait_until("it is counted", lambda: cluster.copy(USA)["bad"] > cluster.copy(USA)["good"])
                 cluster.act(USA, mend)
                 self.assertEqual(cluster.visit(), USA)
             self.assertEqual(cluster.about(USA)["seen"], ["/status/200", "/status/200", "/about"])

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A service for the tests of the load balancer. It uses only the standard library, so that it starts quickly. Its arguments
+"""A service for the tests of the load balancer. It uses only the standard library, to start quickly. Its arguments
 are habits: `slow`, `deaf` (to SIGTERM), `tidy` (it needs a moment to end) and `parent` (of a daemon)."""
 
 import http.client

@@ -4,6 +4,7 @@
 
 #include "region/catalog/membership.h"
 #include "region/control/control.h"
+#include "region/control/control_scaling.h"
 #include "region/control/control_throughput.h"
 
 void indexes_add(struct region *region, struct description *d,
@@ -44,6 +45,7 @@ void indexes_change(struct region *region, const struct op_control *control, boo
         switch (update->kind) {
         case INDEX_UPDATE_CREATE:
             indexes_add(region, next, &update->definition, &update->units);
+            scaling_inherit_writes(region, next, name);
             break;
         case INDEX_UPDATE_DELETE:
             description_drop_index(next, name, now);

@@ -3,6 +3,8 @@
 
 #include "region/control/control_scaling.h"
 
+#include <stdio.h>
+
 #include "conflict/region_id.h"
 #include "region/catalog/cross_account.h"
 #include "region/catalog/membership.h"
@@ -51,6 +53,23 @@ static void set_target(struct region *region, struct description *d, struct scal
     throughput_set(
         region, d,
         (struct table_register){.key = {address.index, kind, own ? replica : 0}, .target = target});
+}
+
+void scaling_inherit_writes(struct region *region, struct description *d, struct bytes index)
+{
+    const struct table *table = &d->table;
+    const struct scaling_target *of_table =
+        throughput_scaling_in(table, BYTES_NONE, true, table->region);
+    if (table->replica_count == 0 || table->billing != BILLING_PROVISIONED || !of_table ||
+        of_table->policy.name.len == 0)
+        return;
+    char name[SCALING_POLICY_NAME_MAX + 1];
+    snprintf(name, sizeof(name), "%s:table/%s/index/%.*s", scaling_metric_name(true), table->name,
+             (int)index.len, (const char *)index.at);
+    struct scaling_target target = *of_table;
+    target.policy.name = bytes_text(name);
+    target.created_ms = target.policy.created_ms = region->wall_ms;
+    set_target(region, d, (struct scaling_address){BYTES_NONE, index, true}, 0, &target);
 }
 
 /* A walk over a table's targets, in the order of index names, reads first. */

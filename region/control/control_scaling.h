@@ -21,4 +21,8 @@ bool scaling_tags(struct region *region, struct op *op, uint64_t token);
 bool scaling_describe_replicas(struct region *region, struct op *op, uint64_t token);
 bool scaling_update_replicas(struct region *region, struct op *op, uint64_t token);
 
+/* Gives a new index of a provisioned global table a copy of the table's target and policy for
+ * writes. Without them the table could get no further replica. */
+void scaling_inherit_writes(struct region *region, struct description *d, struct bytes index);
+
 #endif

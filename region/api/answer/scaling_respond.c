@@ -189,7 +189,8 @@ void respond_target_tags(struct answer *answer, const struct op *op)
 
 /* ---- DynamoDB's own operations ---- */
 
-/* `owner` begins the names of the two members. A target without a policy counts as disabled. */
+/* `owner` begins the names of the two members. A target without a policy counts as disabled. So
+ * does each target of an on-demand table, but its limits and its policy are shown. */
 static void write_settings(struct buf *to, const char *owner, const struct table *table,
                            struct bytes index, struct arn_scope scope)
 {
@@ -202,6 +203,8 @@ static void write_settings(struct buf *to, const char *owner, const struct table
             buf_append_text(to, "\"AutoScalingDisabled\":true,\"ScalingPolicies\":[]}");
             continue;
         }
+        if (table->billing == BILLING_PAY_PER_REQUEST)
+            buf_append_text(to, "\"AutoScalingDisabled\":true,");
         buf_printf(
             to, "\"MinimumUnits\":%" PRIu64 ",\"MaximumUnits\":%" PRIu64 ",\"AutoScalingRoleArn\":",
             target->minimum, target->maximum);

@@ -142,7 +142,19 @@ static const struct script_step replicas[] = {
            70) "|" WRITE_IS LIMITS(8, 80)),
     SET(1, READS("eu-west-1", OFF), ""),
     TARGETS(1, "", "!table:Read"),
+    /* A new index is scaled like its table, so a further replica passes the check of scaling. */
+    UPDATE(0, GSI_ACTION("Delete", GSI_NAME), ""), WAIT(2000),
+    UPDATE(1, DEFINED "," GSI_ACTION("Create", GSI_DEFINITION "," UNITS(1, 1)), ""), WAIT(2000),
+    TARGETS(0, ",`ResourceIds`:[`table/tab/index/gsi`]",
+           OF_INDEX("Write") "," RANGE(8, 80) "|!index:Read"),
+    POLICIES(",`ResourceId`:`table/tab/index/gsi`",
+           "`DynamoDBWriteCapacityUtilization:table/tab/index/gsi`|`TargetValue`:40.0"),
+    UPDATE(0, REPLICA("Create", "ap-northeast-1", ""), ""), WAIT(2000),
+    SHOW(0, "ap-northeast-1|" WRITE_IS LIMITS(8, 80) "|" GSI_NAME "|" WRITE_IS LIMITS(8, 80)),
+    UPDATE(0, REPLICA("Delete", "ap-northeast-1", ""), ""), WAIT(2000),
     UPDATE(0, ON_DEMAND, ""),
+    SHOW(0, WRITE_IS OFF "," LIMITS(8, 80) "|`TargetValue`:40.0|" GSI_NAME "|"
+           WRITE_IS OFF "," LIMITS(8, 80)),
     SET(0, WRITES(LIMITS(1, 2) "," TRACK),
            REFUSED "Failed to update global table with name ‘tab‘. Replicas "
         "'us-east-1', 'eu-west-1' BillingMode is PayPerRequest. You must convert table's "
@@ -161,7 +173,7 @@ static void targets_and_policies(void **state)
 static void scaling_of_replicas(void **state)
 {
     (void)state;
-    script_play(2, 0, replicas, array_len(replicas));
+    script_play(3, 0, replicas, array_len(replicas));
 }
 
 static void call_on(struct fixture *f, const char *operation, const char *arn, const char *members,

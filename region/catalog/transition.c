@@ -14,6 +14,7 @@ enum {
     DELETE_MS = 5000,
     UNITS_MS = 2000,
     TO_PROVISIONED_MS = 80000,
+    INDEX_TO_PROVISIONED_MS = 100000, /* not measured; an index often ends after its table */
     TO_ON_DEMAND_MS = 150000,
     BACK_TO_ON_DEMAND_MS = 4500,
     STREAM_MS = 4500,
@@ -78,12 +79,12 @@ static void keep_shown(const struct comparison *c, struct bytes subject, enum re
     description_note(c->next, (struct register_key){subject, kind, 0}, value);
 }
 
-static uint64_t units_ms(const struct table *before, const struct table *next)
+static uint64_t units_ms(const struct table *before, const struct table *next, uint32_t at)
 {
     if (before->billing == next->billing)
         return setting_ms(before, UNITS_MS);
     if (next->billing == BILLING_PROVISIONED)
-        return TO_PROVISIONED_MS;
+        return at == THROUGHPUT_TABLE ? TO_PROVISIONED_MS : INDEX_TO_PROVISIONED_MS;
     bool again = registers_value(before->lists, BYTES_NONE, REGISTER_ON_DEMAND_MS) > 0;
     return setting_ms(before, again ? BACK_TO_ON_DEMAND_MS : TO_ON_DEMAND_MS);
 }
@@ -118,9 +119,9 @@ static void compare_throughput(const struct comparison *c, uint32_t at_before, u
     if (from.read_units != to.read_units || from.write_units != to.write_units) {
         keep_shown(c, subject, REGISTER_OLD_READ, shown.read_units);
         keep_shown(c, subject, REGISTER_OLD_WRITE, shown.write_units);
-        begin_on(c, subject, REGISTER_UNITS_END, units_ms(before, next));
+        begin_on(c, subject, REGISTER_UNITS_END, units_ms(before, next, at));
         if (at == THROUGHPUT_TABLE)
-            begin_updating(c, units_ms(before, next));
+            begin_updating(c, units_ms(before, next, at));
     }
     if (from.read_max != to.read_max || from.write_max != to.write_max)
         begin_updating(c, 0);

@@ -162,6 +162,8 @@ static bool check_deletion(struct op *op, const struct table *table, uint32_t at
         return refuse_busy(op, table, index->name,
                            "Index creation is in resource allocation phase. Retry deletion during "
                            "backfilling phase or when the index is active.");
+    if (shown->status == INDEX_UPDATING)
+        return refuse_busy(op, table, index->name, "Index is being updated.");
     if (shown->status == INDEX_DELETING || others_change(table, index))
         return index_check_refuse_several(op);
     return true;

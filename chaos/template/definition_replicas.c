@@ -217,6 +217,21 @@ static struct replica_plan *add_replica(struct definition *definition, const str
     return replica;
 }
 
+/* Refuses an index of a template's replica that the table lacks. A table that joins another gets
+ * its indexes from that one. */
+static void check_index_exists(struct definition *definition, const struct node *index)
+{
+    if (definition->resource == NULL ||
+        json_object_get(definition->plan->create, "GlobalTableSourceArn") != NULL)
+        return;
+    const char *name = definition_text(definition, index, "IndexName");
+    if (name != NULL && definition_find_created(definition, name) == NULL)
+        reader_fail(definition->reader, index,
+                    "the table has no index '%.255s': define it in the table's own "
+                    "GlobalSecondaryIndexes",
+                    name);
+}
+
 static void read_replica(struct definition *definition, const struct node *map, uint16_t region)
 {
     static const char *const known[] = {"Region",
@@ -248,9 +263,11 @@ static void read_replica(struct definition *definition, const struct node *map, 
     definition_check_keys(definition, map, known, array_len(known));
     const struct node *list =
         definition_member(definition, map, "GlobalSecondaryIndexes", NODE_LIST);
-    for (const struct node *at = list != NULL ? list->first : NULL; at != NULL; at = at->next)
-        definition_check_keys(definition, definition_value(definition, at, NODE_MAP), of_index,
-                              array_len(of_index));
+    for (const struct node *at = list != NULL ? list->first : NULL; at != NULL; at = at->next) {
+        const struct node *index = definition_value(definition, at, NODE_MAP);
+        definition_check_keys(definition, index, of_index, array_len(of_index));
+        check_index_exists(definition, index);
+    }
 }
 
 /* The replica in the table's own Region is read first, because the table is made there. */

@@ -299,6 +299,10 @@ static void mistakes_are_told_with_their_place(void **state)
         {RESOURCE("GlobalTable", "Replicas: []"), "at least one Region"},
         {RESOURCE("GlobalTable", "Replicas: [{Region: !Ref AWS::Region}, {Region: us-east-1}]"),
          "us-east-1 is listed twice"},
+        {RESOURCE(
+             "GlobalTable",
+             "Replicas: [{Region: us-east-1, GlobalSecondaryIndexes: [{IndexName: by-shop}]}]"),
+         "by-shop"},
         {SCALED("TargetValue: 95"), "target value must be between"},
         {SCALED("TargetValue: high"), "expected a number"},
         {RESOURCE("GlobalTable", STRONG), "needs three Regions"},

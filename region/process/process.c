@@ -11,6 +11,7 @@
 
 #include "conflict/region_id.h"
 #include "net/notify.h"
+#include "net/runtime.h"
 #include "region/process/admin/lost_list.h"
 #include "region/process/base/json_memory.h"
 #include "region/process/node.h"
@@ -126,6 +127,7 @@ static void budget_descriptors(struct process *process)
 
 int process_run(int argc, char **argv, bool witness)
 {
+    runtime_init();
     json_memory_install();
     argp_program_version =
         witness ? "tidemark-witness " TIDEMARK_VERSION : "tidemark-region " TIDEMARK_VERSION;

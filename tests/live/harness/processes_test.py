@@ -6,6 +6,7 @@ door, and everything that is refused, with the exit code and the words that a pe
 import http.client
 import json
 import os
+import resource
 import select
 import signal
 import socket
@@ -14,8 +15,8 @@ import tempfile
 import time
 import unittest
 
-from lib.cluster import (DEADLINE, EUROPE, JAPAN, TIDEMARK, USA, ApiError, Client, Cluster, ClusterTest, Unknown,
-                         authorization, children_of, free_ports, is_running, item, main, wait_until)
+from lib.cluster import (DEADLINE, EUROPE, JAPAN, SANITIZED, TIDEMARK, USA, ApiError, Client, Cluster, ClusterTest,
+                         Unknown, authorization, children_of, free_ports, is_running, item, main, wait_until)
 
 
 def run(*arguments, **environment):
@@ -305,6 +306,25 @@ class Starting(unittest.TestCase):
             config.flush()
             self.refused(2, ":2: ", "--config", config.name)
         self.refused(1, "can't be made", "--data", "/proc/nothing/here")
+
+    def test_the_configuration_of_openssl_is_ignored(self):
+        with tempfile.NamedTemporaryFile("w") as file:
+            print("openssl_conf = a\n[a]\nalg_section = b\n[b]\ndefault_properties = fips=yes", file=file, flush=True)
+            cluster = Cluster([USA], options=["--tls", "auto"])
+            cluster.variables["OPENSSL_CONF"] = file.name
+            with cluster:
+                cluster.client(USA).create("notes")
+                cluster.client(USA).call("TransactWriteItems", ClientRequestToken="a",
+                                         TransactItems=[{"Put": {"TableName": "notes", "Item": item(pk="a")}}])
+                self.assertEqual(cluster.status()["regions"][0]["state"], "running")
+
+    @unittest.skipIf(SANITIZED, "a sanitizer reports the lack of memory itself")
+    def test_a_lack_of_memory_is_named(self):
+        cluster = Cluster([USA]).start()
+        self.addCleanup(cluster.stop, check=False)
+        resource.prlimit(cluster.pid(USA), resource.RLIMIT_AS, (0, 0))
+        self.assertRaises(Unknown, cluster.client(USA).call, "ListTables", Padding="x" * (12 << 20))
+        wait_until("the log has the reason", lambda: "out of memory" in cluster.log_tail())
 
     def test_ports_in_use_are_named(self):
         first = free_ports(4)

@@ -61,8 +61,8 @@ struct client_call {
     bool lends_body; /* the body stays as it is until `done` or client_cancel, and is not copied */
     bool own_connection; /* which is closed after the answer */
     bool connect_only;   /* nothing is sent; the status is 200 if the port accepts */
-    bool status_only;    /* done comes with the answer's head, and need not get its body */
-    bool drops_body;     /* the answer's body is read to its end, but not kept */
+    bool status_only;    /* done comes after the answer's head, without headers or body */
+    bool drops_body;     /* the answer is read to its end, but only its status is kept */
 };
 /* Copies all it needs, but a lent body. done comes exactly once, never from within this call. A
  * request that met a kept-alive connection closed by the other side before any byte of an answer is

@@ -89,10 +89,17 @@ static int piece_of_head(struct client_conn *conn, const char *at, size_t len)
     return 0;
 }
 
+/* Trailers are dropped. So are the headers of a response of which only the status counts, so that
+ * they meet no limit but the parser's. */
+static bool keeps_headers(const struct client_conn *conn)
+{
+    return !conn->head_done && !conn->request->status_only && !conn->request->drops_body;
+}
+
 static int name_piece(struct http_parser *parser, const char *at, size_t len)
 {
     struct client_conn *conn = parser->data;
-    if (conn->head_done)
+    if (!keeps_headers(conn))
         return 0;
     if (conn->in_value) {
         conn->in_value = false;
@@ -109,7 +116,7 @@ static int name_piece(struct http_parser *parser, const char *at, size_t len)
 static int value_piece(struct http_parser *parser, const char *at, size_t len)
 {
     struct client_conn *conn = parser->data;
-    if (conn->head_done)
+    if (!keeps_headers(conn))
         return 0;
     conn->in_value = true;
     conn->head.at[conn->head.count - 1].value.len += len;
@@ -212,10 +219,8 @@ static void tell_status(struct client_conn *conn)
     request->done = ignore;
     request->status_only = false;
     request->deadline_ms = client_now_ms(conn->client) + UNWANTED_BODY_MS;
-    done(request->context, &(struct http_answer){.status = (int)conn->parser.status_code,
-                                                 .headers = conn->head.at,
-                                                 .header_count = conn->head.count,
-                                                 .sent = true});
+    done(request->context,
+         &(struct http_answer){.status = (int)conn->parser.status_code, .sent = true});
 }
 
 static uint8_t *space(struct tcp *tcp, size_t *ret_len)

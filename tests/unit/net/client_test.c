@@ -10,6 +10,7 @@
 #include <cmocka.h>
 
 #include "net/client.h"
+#include "net/http.h"
 #include "tests/lib/net_raw.h"
 
 #define SILENCE "silence"
@@ -197,6 +198,25 @@ static void test_the_status_may_be_enough(void **state)
     for (uint32_t i = 0; i < array_len(script); i++)
         client_send(f.client, &call, on_answer, &f);
     expect(&f, 3, "200 \n200 \n200 \n");
+    stop(&f);
+}
+
+static void test_unwanted_headers_have_no_limit_of_count(void **state)
+{
+    (void)state;
+    struct buf text cleanup(buf_deinit) = {0};
+    buf_append_text(&text, "HTTP/1.1 200 OK\r\n");
+    for (int i = 0; i <= HTTP_HEADERS_MAX; i++)
+        buf_append_text(&text, "a: b\r\n");
+    buf_append_text(&text, "content-length: 0\r\n\r\n");
+    const char *const script[] = {buf_text(&text), buf_text(&text)};
+    const struct client_call calls[] = {{.method = bytes_literal("GET"), .status_only = true},
+                                        {.method = bytes_literal("GET"), .drops_body = true}};
+    struct fixture f;
+    start(&f, script, &(struct client_config){.connections_max = 1});
+    for (uint32_t i = 0; i < array_len(calls); i++)
+        client_send(f.client, &calls[i], on_answer, &f);
+    expect(&f, 2, "200 \n200 \n");
     stop(&f);
 }
 
@@ -395,6 +415,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_answers),
         cmocka_unit_test(test_the_status_may_be_enough),
+        cmocka_unit_test(test_unwanted_headers_have_no_limit_of_count),
         cmocka_unit_test(test_request_bytes),
         cmocka_unit_test(test_a_stale_connection_is_tried_again),
         cmocka_unit_test(test_once_is_once),

@@ -12,5 +12,9 @@ struct bytes raw_head_find(struct bytes head, const char *name);
 /* Moves the beginning of the head to `to`, with one more line. If `last`, the head then says that
  * the connection closes. The rest of `from` is to follow unchanged. */
 void raw_head_mark(struct bytes *from, const char *mark, bool last, struct buf *to);
+/* Moves a request's header lines to `to`, and adds a load balancer's X-Forwarded- headers. `client`
+ * is appended to the request's own X-Forwarded-For. Its own protocol and port stay, because a user
+ * can stand in for TLS only with these. */
+void raw_head_forward(struct bytes *from, const char *client, uint16_t port, struct buf *to);
 
 #endif

@@ -45,6 +45,8 @@ struct pair {
     struct relay_request request;
     struct relay_result result;
     struct buf location; /* of result */
+    char client_ip[INET6_ADDRSTRLEN];
+    uint16_t port; /* to which the client has connected */
 };
 
 struct relay {
@@ -147,6 +149,8 @@ static bool pass(struct side *from, struct side *to)
     if (!to->connected || to->failed || tcp_queued(&to->tcp) >= HELD_BYTES_MAX)
         return false;
     tcp_wake(&to->tcp);
+    if (from == pair->client && !from->head_passed)
+        raw_head_forward(&bytes, pair->client_ip, pair->port, &to->tcp.out);
     if (from == pair->server && !from->head_passed) {
         pair->result.endless = bytes_starts_with(raw_head_find(bytes, "content-type"),
                                                  bytes_literal("text/event-stream"));
@@ -355,6 +359,8 @@ static enum stage step_asking(struct pair *pair)
         pass(client, server);
     while (server != NULL && parse(server)) {
         int status = server->has_head ? (int)server->parser.status_code : 0;
+        if (status == 101 && !client->parser.upgrade)
+            break; /* RFC 9110, section 7.8: the client has not asked for it */
         pair->result.status = status >= 200 || status == 101 ? status : 0;
         if ((server->has_head && !pass(server, client)) || (!server->complete && !server->ended))
             return STAGE_ASKING;
@@ -430,6 +436,18 @@ static void pump(struct loop_task *task)
 
 /* ---- The whole ---- */
 
+/* Notes both ends of the client's connection. A client that has gone already has no address. */
+static void note_addresses(struct pair *pair)
+{
+    struct sockaddr_in6 peer, own; /* IPv4 has its port at the same place */
+    int peer_len = sizeof(peer), own_len = sizeof(own);
+    const uv_tcp_t *handle = &pair->client->tcp.handle;
+    if (uv_tcp_getpeername(handle, (struct sockaddr *)&peer, &peer_len) == 0)
+        (void)uv_ip_name((struct sockaddr *)&peer, pair->client_ip, sizeof(pair->client_ip));
+    if (uv_tcp_getsockname(handle, (struct sockaddr *)&own, &own_len) == 0)
+        pair->port = ntohs(own.sin6_port);
+}
+
 static void on_connection(uv_stream_t *listener, int status)
 {
     struct relay *relay = listener->data;
@@ -448,6 +466,7 @@ static void on_connection(uv_stream_t *listener, int status)
     if (relay->pair_count++ < relay->pair_count_max && pair->client->connected &&
         tcp_admit(&relay->loop->descriptors, listener, DESCRIPTORS_CLIENT, 2,
                   &pair->client->tcp.claim)) {
+        note_addresses(pair);
         tcp_start(&pair->client->tcp);
         return;
     }

@@ -191,6 +191,7 @@ class Cases(Served):
         self.assertEqual(len(roots), 4)
         headers, _ = traces(("x-forwarded-for", "192.0.2.1"), ("x-forwarded-proto", "http"))
         self.assertEqual((headers["x-forwarded-for"], headers["x-forwarded-proto"]), ("192.0.2.1, 127.0.0.1", "https"))
+        self.assertEqual(traces(("x-forwarded-for", "127.0.0.1"))[0]["x-forwarded-for"], "127.0.0.1")
 
     def test_the_most_specific_route_wins(self):
         requests = {"GET /{all+}": "GET /aXb/c", "GET /a.b/{rest+}": "GET /a.b/c/d", "ANY /a.b/{id}": "PUT /a.b/d",

@@ -3,6 +3,7 @@
 """The load balancer as a proxy: what it passes on, and how it counts each request."""
 
 import gzip
+import json
 import random
 import re
 import resource
@@ -99,6 +100,20 @@ class Switch(unittest.TestCase):
         self.assertRegex(self.read(connection, b"HELLO\n"), rb"(?s) 101 .*HELLO")
         self.counted(2, 0)
         notes.one(self.cluster.report(), "users_unjudged", upgraded=1)
+
+    def test_an_upgrade_that_nobody_asked_for_is_bad(self):
+        self.assertEqual(self.read(self.send(post(b"/raw", b"HTTP/1.1 101 Switching Protocols\r\n\r\n"))), b"")
+        self.counted(0, 1)
+
+    def test_requests_get_the_forwarded_headers(self):
+        def forwarded(**own):
+            came = json.loads(self.user.http("GET", "/headers", headers={
+                f"X-Forwarded-{name}": value for name, value in own.items()})[2])
+            return [value for name, value in sorted(came) if name.startswith("x-forwarded-")]
+        self.assertEqual(forwarded(), ["127.0.0.1", str(self.cluster.switch), "http"])
+        self.assertEqual(forwarded(For="192.0.2.1", Port="443", Proto="https"),
+                         ["192.0.2.1, 127.0.0.1", "443", "https"])
+        self.counted(2, 0)
 
     def test_pipelined_requests_in_any_pieces(self):
         draw = random.Random(2)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """A service for the tests of the load balancer. It uses only the standard library, to start quickly. Its arguments
-are habits: `slow`, `deaf` (to SIGTERM), `tidy` (it needs a moment to end) and `parent` (of a daemon)."""
+are habits: `slow`, `deaf` (to SIGTERM), `tidy` (it needs a moment to end), `parent` (of a daemon) and `mute` (to its first request)."""
 
 import http.client
 import json
@@ -52,6 +52,9 @@ class Service(BaseHTTPRequestHandler):
 
     def do_GET(self):
         seen.append(self.path)
+        if "mute" in sys.argv and len(seen) == 1:
+            self.rfile.read()
+            return
         name, *words = self.path.split("/")[1:]
         getattr(self, f"on_{name}")(*words)
 
@@ -59,6 +62,9 @@ class Service(BaseHTTPRequestHandler):
 
     def on_about(self):
         self.answer(200, json.dumps({"pids": pids, "seen": seen, "variables": dict(os.environ)}).encode())
+
+    def on_headers(self):
+        self.answer(200, json.dumps([(name.lower(), value) for name, value in self.headers.items()]).encode())
 
     def on_status(self, status):
         self.answer(int(status))

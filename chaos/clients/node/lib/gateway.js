@@ -95,8 +95,10 @@ function forward(request) {
     root = `1-${Math.floor(Date.now() / 1000).toString(16).padStart(8, '0')}-${randomBytes(12).toString('hex')}`;
     header = `Root=${root}`;
   }
+  const chain = (sent['x-forwarded-for'] ?? []).flatMap((value) => value.split(', '));
+  if (chain.at(-1) !== SOURCE_IP) chain.push(SOURCE_IP); // else the load balancer has added it
   const added = [
-    ['X-Amzn-Trace-Id', header], ['X-Forwarded-For', [...sent['x-forwarded-for'] ?? [], SOURCE_IP].join(', ')],
+    ['X-Amzn-Trace-Id', header], ['X-Forwarded-For', chain.join(', ')],
     ['X-Forwarded-Port', '443'], ['X-Forwarded-Proto', 'https'],
   ];
   const kept = request.headers.filter(([name]) => !added.some(([ours]) => ours.toLowerCase() === name.toLowerCase()));

@@ -87,7 +87,10 @@ def forward(request: Request) -> tuple[Request, Trace]:
     else:
         root = f"1-{int(time.time()):08x}-{secrets.token_hex(12)}"
         header = f"Root={root}"
-    added = {"X-Amzn-Trace-Id": header, "X-Forwarded-For": ", ".join([*sent.get("x-forwarded-for", []), SOURCE_IP]),
+    chain = [address for value in sent.get("x-forwarded-for", []) for address in value.split(", ")]
+    if chain[-1:] != [SOURCE_IP]:  # else the load balancer has added it
+        chain.append(SOURCE_IP)
+    added = {"X-Amzn-Trace-Id": header, "X-Forwarded-For": ", ".join(chain),
              "X-Forwarded-Port": "443", "X-Forwarded-Proto": "https"}
     kept = [(name, value) for name, value in request.headers if name.title() not in added]
     return request._replace(headers=[*kept, *added.items()]), Trace(root, bool(TRACE_SAMPLED.search(header)))

@@ -11,6 +11,8 @@
 #include "chaos/sandbox/sandbox.h"
 #include "chaos/scenario/container_client.h"
 #include "chaos/scenario/credentials.h"
+#include "chaos/scenario/request_list.h"
+#include "chaos/scenario/variables.h"
 #include "chaos/tables/load.h"
 #include "chaos/workload/exec.h"
 #include "chaos/workload/request.h"
@@ -94,6 +96,15 @@ bool run_check_commands(const struct scenario *scenario, struct buf *error)
 {
     if (!credentials_check(scenario->cluster.pass_credentials, scenario->variables.at, error))
         return false;
+    const char *const *pairs = scenario->variables.at;
+    if (!variables_check_shell(pairs, scenario->workload.exec, "program", error) ||
+        !variables_check_shell(pairs, scenario->service.exec, "service", error) ||
+        !variables_check_shell(pairs, scenario->setup, "set-up", error) ||
+        !variables_check_shell(pairs, scenario->user_check, "check", error))
+        return false;
+    for (uint32_t i = 0; i < scenario->phase_count; i++)
+        if (!variables_check_shell(pairs, scenario->phases[i].run, "step", error))
+            return false;
     return !scenario->cluster.sandbox ||
            (container_client_check(scenario->workload.exec, "program", error) &&
             container_client_check(scenario->service.exec, "service", error));
@@ -114,6 +125,8 @@ bool service_configure(struct run *run, struct buf *error)
     const struct scenario_cluster *cluster = &run->scenario->cluster;
     struct table_sources *sources = &run->config.sources;
     run->config.service.settings = run->scenario->service;
+    run->config.service.settings.host =
+        request_find_host(&run->scenario->workload, &run->config.service.arena);
     run->plans.throttles = cluster->capacity != SCENARIO_CAPACITY_OFF;
     list(&cluster->tables, &sources->tables);
     list(&cluster->items, &sources->items);

@@ -93,7 +93,6 @@ void scenario_read_transitions(struct reader *reader, const struct node *node, v
 void scenario_read_witness(struct reader *reader, const struct node *node, void *into)
 {
     struct scenario_cluster *cluster = into;
-    const struct node *program = node_find(node_find(node->parent->parent, "workload"), "exec");
     uint16_t id = reader_wants(reader, node, NODE_SCALAR, "the one witness that a run can have")
                       ? find_region(reader, node)
                       : REGION_ID_NONE;
@@ -101,7 +100,7 @@ void scenario_read_witness(struct reader *reader, const struct node *node, void 
         reader->lost = true;
         return;
     }
-    if (cluster->mode != SCENARIO_STRONG && program == NULL) { /* a program's tables decide */
+    if (cluster->mode != SCENARIO_STRONG && !scenario_has_own_workload(node->parent->parent)) {
         if (!reader->lost)
             reader_fail(reader, node, "a built-in workload has a witness only with `mode: strong`");
         reader->lost = true;

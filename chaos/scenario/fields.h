@@ -199,6 +199,8 @@ json_t *scenario_schema_account(void);
 void scenario_check_accounts(struct reader *reader, const struct node *node);
 void scenario_read_transitions(struct reader *reader, const struct node *node, void *into);
 void scenario_read_links(struct reader *reader, const struct node *node, void *into);
+/* Whether a scenario's file has the user's program or requests, and so the user's tables. */
+bool scenario_has_own_workload(const struct node *root);
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into);
 void scenario_read_check(struct reader *reader, const struct node *node, void *into);
 void scenario_read_setup(struct reader *reader, const struct node *node, void *into);

@@ -14,6 +14,7 @@
 #define SPACES " \t\r\n"
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define NAME_CHARACTERS CAPITALS "abcdefghijklmnopqrstuvwxyz0123456789!#$%&'*+-.^_`|~"
+#define HEX_DIGITS "0123456789abcdefABCDEF"
 #define SAMPLE_ID "00000000-0000-4000-8000-000000000000"
 enum { METHOD_BYTES_MAX = 32, QUOTED_BYTES_MAX = 48 };
 
@@ -112,6 +113,20 @@ bool request_list_add_header(struct request_list *list, const char *text, struct
            text_fail(error, "the headers have more than %d KiB", REQUEST_HEADERS_BYTES_MAX >> 10);
 }
 
+const char *request_find_host(const struct scenario_workload *workload, struct arena *arena)
+{
+    struct request_list list cleanup(request_list_deinit) = {0};
+    struct buf error cleanup(buf_deinit) = {0}, filled cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < workload->headers.count; i++)
+        if (!request_list_add_header(&list, workload->headers.at[i], &error))
+            return NULL; /* request_list_load reports it */
+    const struct listed_header *host = request_list_find_header(&list, "host");
+    if (host == NULL)
+        return NULL;
+    request_fill(host->value, SAMPLE_ID, &filled);
+    return bytes_copy_text(arena, buf_view(&filled));
+}
+
 /* ---- The parts of a request ---- */
 
 static const char *next_word(const char *text)
@@ -171,17 +186,34 @@ static bool has_json_bodies(const struct request_list *list)
     return text_take_prefix(&rest, "application/json") && (rest.len == 0 || *rest.at == ';');
 }
 
+/* Cuts each run of digits to two, and replaces each \u escape. Neither changes whether the text is
+ * JSON, but jansson refuses huge numbers, lone surrogates and a NUL in a name. */
+static void simplify_json(const char *text, size_t len, struct buf *to)
+{
+    for (size_t i = 0, digits = 0; i < len; i++) {
+        digits = isdigit((uint8_t)text[i]) ? digits + 1 : 0;
+        if (strncmp(text + i, "\\u", 2) == 0 && strspn(text + i + 2, HEX_DIGITS) >= 4) {
+            buf_append_u8(to, '_');
+            i += strlen("u0000");
+        } else if (strncmp(text + i, "\\\\", 2) == 0) {
+            buf_append(to, text + i++, 2);
+        } else if (digits <= 2) {
+            buf_append_u8(to, (uint8_t)text[i]);
+        }
+    }
+}
+
 static bool check_json(struct bytes body, struct buf *error)
 {
-    struct buf filled cleanup(buf_deinit) = {0};
+    struct buf filled cleanup(buf_deinit) = {0}, simple cleanup(buf_deinit) = {0};
     json_error_t mistake;
     request_fill(body, SAMPLE_ID, &filled);
     if (json_limit_exceeded(buf_view(&filled)))
         return true; /* it is only checked to help the user */
+    simplify_json(buf_text(&filled), filled.len, &simple);
     json_t *value cleanup(json_decrefp) =
-        json_loadb((const char *)filled.at, filled.len,
-                   JSON_DECODE_ANY | JSON_DECODE_INT_AS_REAL | JSON_ALLOW_NUL, &mistake);
-    return value != NULL ||
+        json_loadb((const char *)simple.at, simple.len, JSON_DECODE_ANY, &mistake);
+    return value != NULL || json_error_code(&mistake) == json_error_stack_overflow ||
            text_fail(error,
                      "the body is not JSON in UTF-8, from its line %d on. Write {id} within "
                      "quotes, and a space in the path as %%20. For another kind of body, add the "

@@ -53,6 +53,8 @@ bool request_list_load(struct request_list *list, const struct scenario_workload
 /* NULL: the user has given no such header. */
 const struct listed_header *request_list_find_header(const struct request_list *list,
                                                      const char *name);
+/* Returns the value of the workload's header Host, with a sample for each {id}; or NULL. */
+const char *request_find_host(const struct scenario_workload *workload, struct arena *arena);
 /* Returns the part of a request's text after its path: the body, @FILE or "". */
 const char *request_find_body(const char *text);
 /* Appends the text with `id` in place of each {id}. */

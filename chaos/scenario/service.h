@@ -35,7 +35,8 @@ struct service_settings {
     uint8_t policy;                             /* enum service_policy */
     uint8_t preset;                             /* enum service_preset */
     const char *health;                         /* a path; NULL: the port must accept */
-    const char *user_header;                    /* NULL: each connection is a user */
+    const char *host;        /* of the users' requests; NULL: the load balancer's address */
+    const char *user_header; /* NULL: each connection is a user */
     uint64_t interval_ns, timeout_ns, threshold, checkers;
     uint64_t ttl_ns, straggle_ns;
     double stragglers;

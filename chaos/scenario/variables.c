@@ -2,6 +2,8 @@
 
 #include "chaos/scenario/variables.h"
 
+#include <ctype.h>
+
 #include "chaos/base/text/text.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -30,6 +32,23 @@ bool variables_check(const char *pair, struct buf *error)
     return !is_set_by_tidemark(pair) ||
            text_fail(error, "leave out %.*s: Tidemark sets it%s", len, pair,
                      *pair == 'P' ? ". For a fixed port, use the service's setting `port`" : "");
+}
+
+bool variables_check_shell(const char *const *pairs, const char *const *argv, const char *role,
+                           struct buf *error)
+{
+    if (pairs == NULL || argv == NULL || strcmp(argv[0], "/bin/sh") != 0)
+        return true;
+    for (; *pairs != NULL; pairs++) {
+        size_t len = strcspn(*pairs, "=");
+        if (strcspn(*pairs, ".-") < len || isdigit((uint8_t) * *pairs))
+            return text_fail(
+                error,
+                "a shell would not pass the variable %.*s on to your %s: rename it, "
+                "or write that command in the file as a list, such as [java, -jar, app.jar]",
+                (int)len, *pairs, role);
+    }
+    return true;
 }
 
 struct scenario_texts variables_read(struct reader *reader, const struct node *map)

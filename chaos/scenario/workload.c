@@ -38,6 +38,12 @@ bool scenario_units_find(struct bytes word, uint8_t *ret)
     return choice->name != NULL;
 }
 
+bool scenario_has_own_workload(const struct node *root)
+{
+    const struct node *workload = node_find(root, "workload");
+    return node_find(workload, "exec") != NULL || node_find(workload, "requests") != NULL;
+}
+
 /* A text is a command for the shell, a list is the program and its arguments. */
 void scenario_read_exec(struct reader *reader, const struct node *node, void *into)
 {

@@ -16,7 +16,7 @@
 #include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
 
-enum { PROBE_MS = 20, TELL_FIRST_MS = 5000, TELL_AGAIN_MS = 15000 };
+enum { PROBE_MS = 20, PROBE_TIMEOUT_MS_MIN = 2000, TELL_FIRST_MS = 5000, TELL_AGAIN_MS = 15000 };
 enum { PORT_LOW = 61000, PORT_COUNT = 4500 }; /* above the ports that Linux hands out */
 
 /* ---- Its port ---- */
@@ -123,6 +123,7 @@ static void enter(struct instance *instance, enum instance_state state)
         return;
     instance->started_ns = uv_hrtime();
     instance->told_ns = 0;
+    instance->probe_timeout_ns = PROBE_TIMEOUT_MS_MIN * INSTANCES_MS_NS;
     uv_timer_start(&instance->start_timer, on_start_timer, 0, PROBE_MS);
 }
 
@@ -173,7 +174,10 @@ struct client_request *instance_ask(struct instance *instance, uint64_t timeout_
                                     void *context)
 {
     const char *path = instance->instances->quiet ? NULL : instance->instances->settings->health;
+    const char *host = instance->instances->settings->host;
     const struct http_header headers[] = {
+        {bytes_literal("host"),
+         bytes_text(host != NULL ? host : instance->instances->url + strlen("http://"))},
         {bytes_literal("user-agent"), bytes_literal("tidemark-health-check")}};
     const struct client_call call = {.method = bytes_literal("GET"),
                                      .path = bytes_text(path != NULL ? path : "/"),
@@ -186,10 +190,14 @@ struct client_request *instance_ask(struct instance *instance, uint64_t timeout_
     return client_send(instance->client, &call, done, context);
 }
 
+/* Ends the start at any response. After a timeout the next probe gets twice the time, so that a
+ * service which is only slow still starts. */
 static void on_probed(void *context, const struct http_answer *response)
 {
     struct instance *instance = context;
     instance->probe = NULL;
+    if (response->timed_out)
+        instance->probe_timeout_ns *= 2;
     if (response->status == 0)
         return;
     instance->has_answered = true;
@@ -206,7 +214,7 @@ static void on_start_timer(uv_timer_t *timer)
                            ? ""
                            : "; it must listen on $PORT, or on the port of its setting `port`";
     if (instance->probe == NULL)
-        instance->probe = instance_ask(instance, 0, on_probed, instance);
+        instance->probe = instance_ask(instance, instance->probe_timeout_ns, on_probed, instance);
     if (ns >= limit_ns) {
         fail(instance, text_new("did not answer at %s within its start_timeout of %g s%s",
                                 instance->address, (double)limit_ns / 1e9, hint));

@@ -42,7 +42,7 @@ struct instance {
     int port_claim;
     char *log;
     off_t log_from;
-    uint64_t started_ns, told_ns;
+    uint64_t started_ns, told_ns, probe_timeout_ns;
     uv_timer_t start_timer, check_timer;
     struct client *client;
     struct client_request *probe;

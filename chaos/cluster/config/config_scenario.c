@@ -321,7 +321,7 @@ static void add_config(struct reader *reader, const struct node *named, bool wit
     const struct node *mode = node_find(cluster, "mode");
     const bool is_strong = node_has_text(mode, "strong") || node_has_text(mode, "MRSC");
     const char *omitted = is_strong ? PROGRAM_KEYS : PROGRAM_KEYS "|witness";
-    if (node_find(node_find(root, "workload"), "exec") != NULL)
+    if (scenario_has_own_workload(root))
         omitted = "";
     json_object_update_new(changes,
                            to_scenario(&config, bytes_text(omitted), with_notes ? path : NULL));

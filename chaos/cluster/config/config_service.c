@@ -9,6 +9,7 @@
 #include "chaos/base/text/text_output.h"
 #include "chaos/scenario/container_client.h"
 #include "chaos/scenario/credentials.h"
+#include "chaos/scenario/variables.h"
 #include "conflict/base/alloc.h"
 
 /* Takes `empty`, which becomes the member if there is none of its type. */
@@ -136,8 +137,9 @@ bool config_read_service(struct config *config, struct buf *error)
         return text_fail(error, "service.port: " SERVICE_PORT_NEEDS_SANDBOX "\n");
     if (config->sandbox && !container_client_check(service->settings.exec, "service", error))
         return text_fail(error, "\n");
-    if (!credentials_check(config->pass_credentials, (const char *const *)config->variables.at,
-                           error))
+    const char *const *pairs = (const char *const *)config->variables.at;
+    if (!credentials_check(config->pass_credentials, pairs, error) ||
+        !variables_check_shell(pairs, service->settings.exec, "service", error))
         return text_fail(error, "\n");
     if (!service->is_quiet)
         container_client_warn(service->settings.exec, "service", false);

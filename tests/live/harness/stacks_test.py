@@ -4,6 +4,7 @@
 
 import json
 import re
+import shlex
 import shutil
 import subprocess
 import tempfile
@@ -223,6 +224,20 @@ class Life(unittest.TestCase):
                                   (r"start_timeout .*0\.2 s.*\$PORT", "sleep 600", "--routing", "start_timeout=200ms")):
             self.assertRegex(expect_refusal("service_failed", USA, *UP, "--service", *options, status=1)["stderr"],
                              pattern)
+
+    def test_a_start_probe_without_a_response_is_repeated(self):
+        with Stacks("--health", "/status/200", service=f"{SERVICE} mute", regions=(USA,)) as cluster:
+            self.assertEqual(cluster.visit(), USA)
+
+    def test_a_variable_that_a_shell_would_drop_needs_a_list(self):
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "up.yaml")
+        for name in "my-name", "my.name", "1st":
+            file.write_text(f"env: {{{name}: a}}\n")
+            expect_refusal("bad_setting", name, *UP, "--config", file, "--service", SERVICE)
+        file.write_text(f"env: {{my.name: a}}\nservice: {{exec: {json.dumps(shlex.split(SERVICE))}}}\n")
+        with Cluster([USA], options=["--config", file, "--switch", "0"]) as cluster:
+            port = int(cluster.status()["service"]["url"].rpartition(":")[2])
+            self.assertEqual(json.loads(Client(None, port).http("GET", "/about")[2])["variables"]["my.name"], "a")
 
     def test_wrong_settings_are_refused(self):
         expect_refusal("bad_setting", "--service", *UP, "--health", "/")

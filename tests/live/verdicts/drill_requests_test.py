@@ -81,17 +81,19 @@ class Wire(Runs):
         server.seen = []
         threading.Thread(target=server.serve_forever).start()
         self.addCleanup(server.shutdown)
-        service = {"urls": {USA: f"http://127.0.0.1:{server.server_port}"}}
+        service = {"urls": {USA: f"http://127.0.0.1:{server.server_port}"}, "health": "/health"}
         self.finish(self.start(*self.scenario({"rate": 60, **workload}, [{"for": "1500ms"}], service)), PASS, UNKNOWN)
         self.assertEqual({(each["outcome"], each["region"], each["status"], each["location"])
                           for each in self.operations() if each["outcome"] != "unfinished"},
                          {("ok", USA, 302, "/login/*")})
-        return server.seen
+        self.assertEqual(len({headers["host"] for _, _, headers, _ in server.seen}), 1)  # health checks too
+        return [each for each in server.seen if each[1] != "/health"]
 
     def test_requests_take_turns_with_a_new_id_each(self):
         (self.folder / "body.json").write_bytes('\ufeff{"of": "é {id}"}\r\n'.encode())
         requests = ['POST /a/{id} {"id": "{id}", "text": "😀"}', "PATCH /b @body.json", "GET /é?a={b}"]
-        seen = self.sent(requests=requests, headers={"Idempotency-Key": "{id}", "User-Agent": "mine"})
+        seen = self.sent(requests=requests,
+                         headers={"Idempotency-Key": "{id}", "User-Agent": "mine", "Host": "shop.example"})
         keys = [headers["idempotency-key"] for _, _, headers, _ in seen]
         self.assertEqual(len({uuid.UUID(key) for key in keys if uuid.UUID(key).version == 4}), len(seen))
         for (method, path, headers, body), key in zip(seen, keys):
@@ -125,6 +127,12 @@ with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
         requests = json_lines(self.folder / "out/requests.ndjson")[:-1]
         self.assertEqual([(each["region"], each["status"]) for each in requests], [(USA, 200)] * 3)
         self.assertEqual(notes.of_run(self.folder / "out")["users"]["good"], 3)
+
+    def test_no_command_loses_a_variable_to_its_shell(self):
+        for command in {"setup": "true"}, {"check": "true"}:
+            words = self.scenario({"requests": "GET /"}, [{"for": "1s"}], {"exec": ["true"]}, env={"a.b": 1}, **command)
+            self.finish(self.start(*words), HARNESS)
+            self.assertIn("a.b", self.output)
 
     def test_a_scenario_needs_its_body_file_only_to_run(self):
         words = self.scenario({"requests": "POST /echo @body.json"}, [{"for": "500ms"}])

@@ -100,6 +100,17 @@ static void the_specification_s_example(void **state)
     scenario_deinit(&s);
 }
 
+static void requests_may_have_a_witness(void **state)
+{
+    (void)state;
+    struct scenario s;
+    must_read("name: a\ncluster: {regions: [us-east-1, us-east-2], witness: us-west-2}\n"
+              "service: {exec: serve}\nworkload: {requests: GET /}\nphases: [{for: 1s}]\n",
+              &s);
+    assert_true(scenario_has_witness(&s.cluster));
+    scenario_deinit(&s);
+}
+
 static void the_least_is_filled_up(void **state)
 {
     (void)state;
@@ -251,6 +262,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_specification_s_example),
+        cmocka_unit_test(requests_may_have_a_witness),
         cmocka_unit_test(the_least_is_filled_up),
         cmocka_unit_test(a_program_of_one_s_own),
         cmocka_unit_test(limits_of_every_form),

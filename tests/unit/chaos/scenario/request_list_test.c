@@ -66,6 +66,25 @@ static void test_malformed_requests(void **state)
         assert_false(takes(NULL, texts[i]));
 }
 
+/* RFC 8259 limits neither numbers nor depth, and allows any \u escape. */
+static void test_any_json_is_taken(void **state)
+{
+    (void)state;
+    char *huge cleanup(text_release) = text_new("POST / 1%0400d", 0);
+    struct buf deep cleanup(buf_deinit) = {0};
+    buf_append_text(&deep, "POST / ");
+    for (int i = 0; i < 6000; i++)
+        buf_append_u8(&deep, i < 3000 ? '[' : ']');
+    const char *const valid[] = {huge, buf_text(&deep), "POST / [1e999, -0.000e-999]",
+                                 "POST / {\"a\\u0000\": \"\\ud83d \\\\u12\"}"};
+    const char *const invalid[] = {"POST / 001", "POST / \"\\u123g\"", "POST / \"\\u12",
+                                   "POST / [\\u0031]", "POST / 1e"};
+    for (size_t i = 0; i < array_len(valid); i++)
+        assert_true(takes(NULL, valid[i]));
+    for (size_t i = 0; i < array_len(invalid); i++)
+        assert_false(takes(NULL, invalid[i]));
+}
+
 static void test_headers(void **state)
 {
     (void)state;
@@ -115,6 +134,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_parts), cmocka_unit_test(test_malformed_requests),
-        cmocka_unit_test(test_headers), cmocka_unit_test(test_limits)};
+        cmocka_unit_test(test_any_json_is_taken), cmocka_unit_test(test_headers),
+        cmocka_unit_test(test_limits)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -386,6 +386,7 @@ struct control *control_open(struct cluster *cluster, const char *address, struc
     cluster->end_requests = end_requests;
     control->cluster = cluster;
     control->runs = RUNS_DIRECTORY;
+    control->started_ms = cluster->loop->wall_ms;
     list_init(&control->comparisons);
     check(address_parse(bytes_text(address), &control->address));
     control->server =

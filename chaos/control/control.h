@@ -92,6 +92,7 @@ struct control {
     struct backlog backlog;     /* requests that came during a reset */
     struct list comparisons;    /* open requests of diff_api.c */
     uint64_t operation_batches; /* taken so far; tells the console that its report is old */
+    uint64_t started_ms;        /* tells the console that another process serves it now */
     uint32_t inquiry_count;     /* open requests of positions_api.c */
     struct tables_job *tables_job; /* tables_api.c; NULL: no load is under way */
 };

@@ -1953,15 +1953,16 @@ components:
       description: The status, with clocks and tables.
       allOf: [$ref: "#/components/schemas/ClusterState"]
       type: object
-      required: [regions, tables, operation_batches]
+      required: [regions, tables, operation_batches, started_ms]
       properties:
+        started_ms: {type: integer, description: "When this process began to serve, in Unix milliseconds."}
         operation_batches: {type: integer, description: The requests that `POST /v1/operations` has taken.}
         regions:
           type: array
           items: {$ref: "#/components/schemas/ConsoleRegion"}
           description: All Regions, witnesses included.
         tables:
-          description: An entry for each table of each Region that has answered.
+          description: An entry for each table of each Region. A silent Region has those of its last status.
           type: array
           items:
             type: object

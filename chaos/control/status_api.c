@@ -151,6 +151,14 @@ static json_t *describe_splits(const struct status_poll *poll)
     return lines;
 }
 
+/* Returns the tables in a silent Region's last status. NULL: it has none, or has lost them. */
+static const json_t *last_tables(const struct region_process *region)
+{
+    if (region->last_status == NULL || region->wiped || region_is_forgotten(region))
+        return NULL;
+    return json_object_get(region->last_status->json, "tables");
+}
+
 static json_t *describe(const struct status_poll *poll, bool console)
 {
     const struct control *control = poll->request->control;
@@ -172,7 +180,8 @@ static json_t *describe(const struct status_poll *poll, bool console)
                   "table partition members leader leads term commit applied last standing witness "
                   "pending");
         if (console)
-            add_lines(tables, json_pack("{s:s}", "region", name), own,
+            add_lines(tables, json_pack("{s:s}", "region", name),
+                      answer != NULL ? own : last_tables(&cluster->regions[i]),
                       "name status items bytes replicas ranges");
     }
     for (uint32_t i = 0; i < poll->region_count * (poll->region_count - 1); i++)
@@ -211,8 +220,10 @@ static void finish(void *context)
     if (monitor->describe_journal != NULL)
         json_object_set_new(status, "journal", monitor->describe_journal(monitor->context));
     if (poll->request->route->variant)
-        json_object_set_new(status, "operation_batches",
-                            json_integer((json_int_t)poll->request->control->operation_batches));
+        json_object_update_new(
+            status, json_pack("{s:I, s:I}", "operation_batches",
+                              (json_int_t)poll->request->control->operation_batches, "started_ms",
+                              (json_int_t)poll->request->control->started_ms));
     life_api_add_full_disk(poll->request->control, status);
     control_reply(poll->request, status);
     for (uint32_t i = 0; i < poll->region_count; i++)

@@ -3,8 +3,10 @@
 // is drawn anew that could be changed, so focus, selection and a half-typed delay survive every answer. All text
 // goes in as text, for names and items are whatever a client wrote.
 
-import { fill, itemLink, make, mark, prose, say, shape } from "./dom.mjs";
-import { conflictOf, figuresOf, formatCount, formatMs, formatTime, linkKey, plural, runOf, viewOf } from "./model.mjs";
+import { fill, folded, itemLink, make, mark, prose, say, shape } from "./dom.mjs";
+import {
+  addStranded, conflictOf, figuresOf, formatCount, formatMs, formatTime, linkKey, plural, runOf, viewOf,
+} from "./model.mjs";
 import { HomePanels } from "./homes.mjs";
 import { ClusterMap } from "./map.mjs";
 import { MissingPanel } from "./missing.mjs";
@@ -46,6 +48,7 @@ const linkPath = (link, verb) => `/v1/links/${encodeURIComponent(link.from)}/${e
 const regionPath = (name, verb) => `/v1/regions/${encodeURIComponent(name)}/${verb}`;
 
 let view = null;
+let startedMs = 0;
 /** @type {import("./traffic.mjs").Second[]} */
 let seconds = [];
 /** @type {import("./traffic.mjs").ClusterEvent[]} */
@@ -61,6 +64,10 @@ function pollDelay() {
   return failures ? Math.min(POLL_MS * 2 ** (failures - 1), POLL_TROUBLE_MS_MAX) : POLL_MS;
 }
 
+/** Whether all that the page holds is void: `up` has restarted, or a Region is gone. @type {(status: any) => boolean} */
+const isAnotherCluster = ({ started_ms, regions }) => view !== null && (started_ms !== startedMs ||
+  [...view.regions.keys()].some((name) => !regions.some((/** @type {any} */ region) => region.name === name)));
+
 async function poll() {
   if (asking) {
     again = true;
@@ -70,18 +77,23 @@ async function poll() {
   clearTimeout(timer);
   try {
     // Events first: the page must not announce a change that its buttons do not show yet.
-    const events = await ask("GET", `/v1/events?after=${failures ? 0 : lastEvent.id}`);
+    const events = await ask("GET", `/v1/events?after=${lastEventId}`);
     // Ask only for the seconds that the page lacks. All 15 minutes would hold up the front door at each poll.
     if (failures || events.events.some(({ kind }) => kind === "reset")) polledAt = 0;
     const lacking = Math.min(TRAFFIC_SECONDS, Math.ceil(Math.abs(Date.now() - polledAt) / 1000) + OVERLAP_SECONDS);
     const [status, homeRules] =
       await Promise.all([ask("GET", `/v1/console?seconds=${lacking}`), ask("GET", "/v1/console/homes")]);
+    if (isAnotherCluster(status)) {
+      location.reload();
+      return;
+    }
+    startedMs = status.started_ms;
     seconds = extend(polledAt ? seconds : [], (await ask("GET", `/v1/traffic?seconds=${lacking}`)).seconds);
     polledAt = Date.now();
     failures = 0;
     showEvents(events);
     homes.show(homeRules, performance.now());
-    show(viewOf(status, view), status.service);
+    show(viewOf(status), status.service);
     await showConflicts();
     await showRuns();
   } catch (error) {
@@ -108,14 +120,22 @@ function setPulse(text, tone) {
   mark($("pulse"), "data-tone", tone);
 }
 
+/** Puts a message over the page, where it is seen at any scroll position. @type {(text: string) => void} */
+function showAlert(text) {
+  $("alert-text").replaceChildren(...prose(text));
+  $("alert").hidden = !text;
+}
+
 // One request for a person. The button keeps its focus meanwhile, so it isn't disabled.
-async function act(button, what, requests) {
+async function act(button, what, path, body) {
   if (button.getAttribute("aria-busy") === "true") return;
   button.setAttribute("aria-busy", "true");
+  showAlert("");
   try {
-    for (const [path, body] of requests) await ask("POST", path, body, ACTION_PATIENCE_MS);
+    const { notes = [] } = await ask("POST", path, body, ACTION_PATIENCE_MS);
+    showAlert(notes.map((note) => `Note: ${note}.`).join(" "));
   } catch (error) {
-    log(`${what} did not work: ${error.message}.`, "bad");
+    showAlert(`${what} did not work: ${error.message}.`);
   }
   button.removeAttribute("aria-busy");
   poll();
@@ -123,7 +143,7 @@ async function act(button, what, requests) {
 
 // ---- What happened
 
-function log(text, tone = "", at = Date.now(), command = null) {
+function log(text, tone, at, command) {
   const line = make("li", { "data-tone": tone }, make("time", {}, formatTime(at)), " ", ...prose(text));
   if (command) line.append(make("code", { class: "command" }, command));
   $("log").prepend(line);
@@ -131,20 +151,15 @@ function log(text, tone = "", at = Date.now(), command = null) {
 }
 
 const badEvents = new Set(["down", "wipe", "forget", "lost"]);
-let lastEvent = { id: 0, at_ms: 0 };
+let lastEventId = 0;
 
-/**
- * A restarted server counts from 1 again. So after a failure the page asks for all events, and skips those it has.
- * @param {{events: (import("./traffic.mjs").ClusterEvent & {id: number})[], last: number}} answer
- */
-function showEvents({ events, last }) {
-  if (last < lastEvent.id) lastEvent.id = 0;
-  const news = events.filter((event) => event.id > lastEvent.id || event.at_ms > lastEvent.at_ms);
-  marks = addMarks(news.some(({ kind }) => kind === "reset") ? [] : marks, news);
-  for (const event of news.slice(-LOG_LINES)) {
+/** @param {{events: (import("./traffic.mjs").ClusterEvent & {id: number})[]}} answer */
+function showEvents({ events }) {
+  marks = addMarks(events.some(({ kind }) => kind === "reset") ? [] : marks, events);
+  for (const event of events.slice(-LOG_LINES)) {
     log(event.text, badEvents.has(event.kind) ? "bad" : "", event.at_ms, event.command);
     missing.hear(event);
-    lastEvent = event;
+    lastEventId = event.id;
   }
 }
 
@@ -174,7 +189,7 @@ function regionAction(card, at, name, choose) {
     if (button.getAttribute("aria-disabled") === "true") return;
     const region = view.regions.get(name);
     const verb = choose(region).toLowerCase();
-    act(button, `To ${verb} ${name}`, [[regionPath(name, verb)]]);
+    act(button, `To ${verb} ${name}`, regionPath(name, verb));
   });
   card.buttons[at] = { button, choose };
   return button;
@@ -185,7 +200,7 @@ function wipeButton(name) {
   const button = make("button", { type: "button", "aria-label": `Wipe ${name}`, "aria-haspopup": "dialog" }, "Wipe…");
   button.addEventListener("click", () => {
     say($("wipe-title"), `Delete the data of ${name}?`);
-    $("wipe-yes").onclick = () => act(button, `To wipe ${name}`, [[regionPath(name, "wipe")]]);
+    $("wipe-yes").onclick = () => act(button, `To wipe ${name}`, regionPath(name, "wipe"));
     $("wipe").showModal();
   });
   return button;
@@ -205,7 +220,7 @@ function apiButtons(name) {
       if (verb === "delay" && !ms.reportValidity()) return;
       const time = verb === "delay" ? { delay_ms: ms.valueAsNumber } : {};
       const body = verb === "heal" ? {} : { percent: percent.valueAsNumber, ...time };
-      act(button, `To ${verb} the API of ${name}`, [[regionPath(name, `api-${verb}`), body]]);
+      act(button, `To ${verb} the API of ${name}`, regionPath(name, `api-${verb}`), body);
     });
     return button;
   });
@@ -265,7 +280,7 @@ function showRegion(region) {
   for (const node of [card.state, card.rowState]) say(node, region.condition);
   say(card.zones, `zones: ${region.zones.join(" · ")}${region.metadata_stopped ? " · metadata stopped" : ""}`);
   say(card.errors, `${region.lateReads} ${region.errors || "No API errors are set."}`.trim());
-  const said = region.stale ? "values as last heard" : region.pid ? `process ${region.pid}` : "no process";
+  const said = region.pid ? `process ${region.pid}` : "no process";
   say(card.address, `${region.kind === "witness" ? "witness · " : ""}${region.address} · ${said}`);
   if (region.store) say(card.store, `PostgreSQL · ${region.store.server ?? "no server is known"}`);
   for (const [, field, text] of regionFields) say(card.fields[field], text(region));
@@ -303,16 +318,16 @@ function makeLink(link) {
     event.preventDefault();
     const wanted = Number(row.delay.value);
     if (!Number.isInteger(wanted) || wanted < 0 || wanted > 3600000) {
-      log(`A delay is a whole number of milliseconds from 0 to 3600000, not “${row.delay.value}”.`, "bad");
+      showAlert(`A delay is a whole number of milliseconds from 0 to 3600000, not “${row.delay.value}”.`);
       return;
     }
     row.typed = false;
-    act(row.set, `To delay ${key}`, [[linkPath(link, "delay"), { delay_ms: wanted }]]);
+    act(row.set, `To delay ${key}`, linkPath(link, "delay"), { delay_ms: wanted });
   });
   row.delay.addEventListener("input", () => { row.typed = true; });
   row.cut.addEventListener("click", () => {
     const verb = view.links.get(key).state === "cut" ? "heal" : "cut";
-    act(row.cut, `To ${verb} ${key}`, [[linkPath(link, verb)]]);
+    act(row.cut, `To ${verb} ${key}`, linkPath(link, verb));
   });
   row.node = make("tr", { role: "row" },
     make("th", { scope: "row", role: "rowheader" },
@@ -373,7 +388,7 @@ function showFaults({ faults }) {
 }
 
 function showFigures() {
-  for (const [name, figure] of Object.entries(figuresOf(view))) {
+  for (const [name, figure] of Object.entries(figuresOf(view, missing))) {
     say($(`figure-${name}`), figure.text);
     mark($(`figure-${name}`), "data-tone", figure.tone);
     say($(`note-${name}`), figure.note);
@@ -402,8 +417,8 @@ async function showConflicts() {
 }
 
 function makeConflict(loss) {
-  const side = (word, { region, text }) => make("p", { class: word },
-    make("b", {}, word), ` ${region} `, make("code", {}, text));
+  const side = (word, { region, text }) => make("div", { class: word },
+    make("b", {}, word), ` ${region} `, folded(text));
   return make("li", { "data-id": `${loss.id} ${loss.winner.text}` },
     make("p", {}, make("time", {}, formatTime(loss.at)), ` ${loss.table} `,
       itemLink(loss.table, loss.exactKey, make("code", {}, loss.key)),
@@ -454,6 +469,8 @@ const users = new UsersPanel($, act);
 
 function show(next, service) {
   view = next;
+  missing.show(view, seconds);
+  addStranded(view, missing.stranded);
   for (const region of view.regions.values()) showRegion(region);
   for (const link of view.links.values()) showLink(link);
   $("main").hidden = false;
@@ -462,7 +479,6 @@ function show(next, service) {
   showTables(view.tables);
   showFaults(view);
   showFigures();
-  missing.show(view, seconds);
   const serving = [...view.regions.values()].filter((region) => region.kind === "region");
   for (const region of serving) {
     region.writes = writesOf(seconds, region.name);
@@ -474,27 +490,19 @@ function show(next, service) {
   map.show(view);
 }
 
-// What is undone: all that this page can do but a wipe. Regions first, so that they hear what the links bring.
-$("heal-all").addEventListener("click", () => {
-  if (!view) return;
-  const requests = [];
-  for (const region of view.regions.values()) {
-    if (region.state === "dead" && !region.forgotten) requests.push([regionPath(region.name, "restart")]);
-    if (region.state === "paused") requests.push([regionPath(region.name, "resume")]);
-    if (region.isolated) requests.push([regionPath(region.name, "rejoin")]);
-    if (region.errors) requests.push([regionPath(region.name, "api-heal")]);
-    if (region.forgotten) continue;
-    for (const zone of region.zones_stopped ?? []) requests.push([regionPath(region.name, "zone-start"), { zone }]);
-    if (region.metadata_stopped) requests.push([regionPath(region.name, "metadata-start")]);
-    if (region.lateReads) requests.push([regionPath(region.name, "read-delay"), { ms: 0 }]);
-  }
-  for (const link of view.links.values()) {
-    if (link.state === "cut") requests.push([linkPath(link, "heal")]);
-    if (link.delay_ms > 0) requests.push([linkPath(link, "delay"), { delay_ms: 0 }]);
-  }
-  if (requests.length === 0) log("There is nothing to heal.");
-  act($("heal-all"), "To heal everything", requests);
-});
+$("heal-all").addEventListener("click", () => act($("heal-all"), "To heal everything", "/v1/heal"));
+$("alert-close").addEventListener("click", () => showAlert(""));
+
+// Drops the second click of a double click, and the repeats of a held key. Most buttons turn into their opposite, so
+// these would end the fault that the first press began.
+for (const type of ["click", "keydown"]) {
+  document.addEventListener(type, (/** @type {any} */ event) => {
+    const repeated = event.detail > 1 || (event.repeat && event.key === "Enter");
+    if (!repeated || !event.target.closest("button")) return;
+    event.preventDefault();
+    event.stopPropagation();
+  }, { capture: true });
+}
 
 $("span").addEventListener("change", poll);
 document.addEventListener("visibilitychange", () => {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 // Makes elements, and changes them only where they differ, so that a selection survives. Text always goes in as text.
 
+const VALUE_SHOWN_MAX = 200; // characters; a longer value is folded
+
 /** @type {(made: Element, attributes: Record<string, string | number>) => any} */
 function withAttributes(made, attributes) {
   for (const [name, value] of Object.entries(attributes)) if (value !== undefined) made.setAttribute(name, `${value}`);
@@ -17,6 +19,16 @@ export function make(tag, attributes = {}, ...children) {
 /** @type {(parent: Element, tag: string, attributes?: Record<string, string | number>) => any} */
 export function shape(parent, tag, attributes = {}) {
   return parent.appendChild(withAttributes(document.createElementNS("http://www.w3.org/2000/svg", tag), attributes));
+}
+
+/** Shows a user's value, which opens on a click if it is long. Control characters are escaped, since some would reverse
+ * the text after them. @type {(value: string) => HTMLElement} */
+export function folded(value) {
+  const text = value
+    .replace(/[\p{Cc}\p{Bidi_Control}]/gu, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
+  if (text.length <= VALUE_SHOWN_MAX) return make("code", {}, text);
+  const start = make("code", {}, `${text.slice(0, VALUE_SHOWN_MAX / 2)}…`);
+  return make("details", {}, make("summary", {}, start), make("code", {}, text));
 }
 
 /** Keeps the unchanged children, and a selection in them. @type {(list: Element, wanted: Element[]) => void} */

@@ -2,9 +2,8 @@
 // The history of one item, in a dialog with a lane for each Region. The page's hash is its state: `#item` is the empty
 // form, and `#item?QUERY` shows /v1/item?QUERY. So any key can be a plain link. All text goes in as text.
 
-import { make, say } from "./dom.mjs";
+import { folded, make, say } from "./dom.mjs";
 
-const VALUE_SHOWN_MAX = 200; // characters; a longer value is folded
 const ATTRIBUTES_SHOWN_MAX = 100; // of one item, the differing ones first
 const FIELDS = { table: "Table", partition_key: "Partition key", sort_key: "Sort key, if any" };
 /** @type {Record<string, string>} */
@@ -25,15 +24,8 @@ const TONES = { kept: "good", lost: "bad", overwritten: "bad", unchanged: "quiet
 
 // ---- Drawing
 
-/** Shows a value as JSON. Control characters are escaped, since some would reverse the text after them.
- * @type {(value: unknown) => HTMLElement} */
-function valueOf(value) {
-  const text = JSON.stringify(value)
-    .replace(/[\p{Cc}\p{Bidi_Control}]/gu, (found) => `\\u${found.charCodeAt(0).toString(16).padStart(4, "0")}`);
-  if (text.length <= VALUE_SHOWN_MAX) return make("code", {}, text);
-  const start = make("code", {}, `${text.slice(0, VALUE_SHOWN_MAX / 2)}…`);
-  return make("details", {}, make("summary", {}, start), make("code", {}, text));
-}
+/** @type {(value: unknown) => HTMLElement} */
+const valueOf = (value) => folded(JSON.stringify(value));
 
 /** Lists the attributes, but for the key, which the form shows.
  * @type {(item: Item?, key: Item, differing?: Set<string>) => HTMLElement} */

@@ -3,7 +3,7 @@
 // only when something could have changed the answer, and says when its figures are older than the cluster's state.
 
 import { fill, itemLink, make, mark, prose, say } from "./dom.mjs";
-import { formatTime } from "./model.mjs";
+import { formatCount, formatTime } from "./model.mjs";
 
 const PAUSE_MS_MIN = 1000;
 const PAUSE_FACTOR = 5; // times as long as the last answer took, so that judging leaves the machine to the Regions
@@ -13,8 +13,10 @@ const HARMLESS_EVENTS = new Set(["leader", "follower", "stream", "homes"]);
 /**
  * @typedef {{label: string, text: string, tone: string, code?: string, part?: string, advice?: string,
  *   table?: string, keys?: string[], exact_keys?: string[],
- *   total?: number | {at_least: number?}, duration?: number | {at_least: number?}}} Note
+ *   count?: number, holders?: {region: string}[],
+ *   total?: number | {at_least: number?, text: string}, duration?: number | {at_least: number?}}} Note
  * @typedef {{counts: {doubtful: number?}, judged_writes: number, until_ms: number, notes: Note[]}} Report
+ * @typedef {{count: number, exact: boolean, holders: Set<string>}} Stranded writes that only silent Regions have
  * @typedef {import("./traffic.mjs").Second} Second
  */
 
@@ -58,6 +60,8 @@ export class MissingPanel {
     this.report = null;
     this.trouble = ""; // why there is no report
     this.states = "";
+    this.conditions = ""; // of the Regions
+    this.judgedConditions = ""; // when the report was asked for
     this.wroteMs = 0;
     this.due = true; // something has changed since the last question
     this.asking = false;
@@ -80,6 +84,24 @@ export class MissingPanel {
     return this.report !== null && this.wroteMs > this.report.until_ms;
   }
 
+  /** @param {string} code */
+  notesOf(code) {
+    return this.report?.notes.filter((note) => note.code === code) ?? [];
+  }
+
+  /** Null if the report cannot count them. @returns {string?} */
+  get overwritten() {
+    const total = this.notesOf("overwritten")[0]?.total;
+    return typeof total === "number" ? formatCount(total) : total?.at_least ? total.text : null;
+  }
+
+  /** Null without a report on the Regions as they are now. @returns {Stranded?} */
+  get stranded() {
+    if (!this.report || this.judgedConditions !== this.conditions) return null;
+    return { count: this.notesOf("stranded")[0]?.count ?? 0, exact: typeof this.notesOf("lost")[0]?.total === "number",
+      holders: new Set(this.notesOf("held_by").flatMap(({ holders }) => holders.map(({ region }) => region))) };
+  }
+
   /**
    * A write can go missing without an event while a fault lasts. Otherwise a conflict has its event.
    * @param {{regions: Map<string, any>, links: Map<string, any>, operationBatches: number}} view
@@ -87,7 +109,8 @@ export class MissingPanel {
    */
   show(view, seconds) {
     const [regions, links] = [[...view.regions.values()], [...view.links.values()]];
-    const states = [view.operationBatches, ...regions.map((region) => region.condition)].join();
+    this.conditions = regions.map((region) => region.condition).join();
+    const states = `${view.operationBatches} ${this.conditions}`;
     const faulty = regions.some((region) => region.tone !== "good") || links.some((link) => link.kind !== "up");
     this.wroteMs = Math.max(this.wroteMs, lastWriteMs(seconds));
     if (states !== this.states || (this.behindWrites && !this.asking && (faulty || !this.report.judged_writes)))
@@ -101,10 +124,11 @@ export class MissingPanel {
     if (this.asking) return;
     [this.asking, this.due] = [true, false];
     this.draw();
-    const began = performance.now();
+    const [began, conditions] = [performance.now(), this.conditions];
     let unsettled;
     try {
       this.report = await this.ask();
+      this.judgedConditions = conditions;
       unsettled = this.report.counts.doubtful > 0;
     } catch (error) {
       [this.report, this.trouble] = [null, `There is no report: ${error.message}`];

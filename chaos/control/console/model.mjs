@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-// From what /v1/console answers to what the page shows: figures only, no document. A region that gives no answer
-// keeps the figures it gave last, marked `stale`, for they are what would be lost with it.
+// From what /v1/console answers to what the page shows: figures only, no document. Nothing comes from an earlier
+// response, so a reload changes no figure. The writes that only a silent Region has come from the report.
 
-const regionKey = (region) => region.name;
 export const linkKey = (link) => `${link.from} to ${link.to}`;
 
 export function formatMs(ms) {
@@ -66,15 +65,12 @@ const apiFaultText = ({ error, reason, percent, operations, table, index, key, d
   ` for ${percent}% of ${operations ? `${operations.join(", ")} ` : ""}requests` +
   (table ? ` to table ${table}` : "") + (index ? `, index "${index}"` : "") + (key ? `, key "${key}"` : "");
 
-function regionOf(status, region, before) {
+function regionOf(status, region) {
   const heard = region.conflicts !== null;
-  const view = { ...region, heard, stale: false };
+  const view = { ...region, heard };
   if (heard) {
     if (region.kind === "region") Object.assign(view, replicationOf(status.replication, region.name));
     Object.assign(view, leadsOf(status.groups, region.name));
-  } else if (before && before.onlyHere !== undefined && !region.wiped && !region.forgotten) {
-    const { onlyHere, pending, conflicts, clock_offset_ms } = before;
-    Object.assign(view, { onlyHere, pending, conflicts, clock_offset_ms, leads: 0, member: 0, stale: true });
   }
   view.condition = region.isolated && region.state !== "dead" ? `${region.state}, isolated` : region.state;
   if (region.state === "running" && !heard) view.condition = "running, silent";
@@ -121,12 +117,8 @@ function linkOf(status, link, regions) {
 }
 
 // Tables without a replica are told apart by their Region, as two Regions may each have one of the same name.
-function tablesOf(status, regions, before) {
+function tablesOf(status, regions) {
   const tables = new Map();
-  for (const table of before?.tables ?? []) {
-    const home = regions.get(table.onlyIn);
-    if (home && !home.heard && !home.wiped && !home.forgotten) tables.set(`${table.name} ${table.onlyIn}`, table);
-  }
   for (const line of status.tables) {
     const named = (line.replicas ?? []).map((replica) => replica.region);
     const onlyIn = named.every((name) => name === line.region) ? line.region : null;
@@ -151,42 +143,67 @@ function tablesOf(status, regions, before) {
   return [...tables.values()].sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-export function viewOf(status, before) {
+export function viewOf(status) {
   const regions = new Map();
-  for (const region of status.regions)
-    regions.set(regionKey(region), regionOf(status, region, before?.regions.get(regionKey(region))));
+  for (const region of status.regions) regions.set(region.name, regionOf(status, region));
   const links = new Map();
   for (const link of status.links) links.set(linkKey(link), linkOf(status, link, regions));
-  return { regions, links, tables: tablesOf(status, regions, before), faults: status.faults,
+  return { regions, links, tables: tablesOf(status, regions), faults: status.faults,
     operationBatches: status.operation_batches };
+}
+
+/** Whether a Region may have writes that it cannot report. @type {(region: any) => boolean} */
+const isSilent = (region) => region.kind === "region" && !region.heard && !region.wiped && !region.forgotten;
+
+/**
+ * Gives each silent Region its writes at risk, if the report has them. Writes that several Regions hold count for none.
+ * @type {(view: any, stranded: import("./missing.mjs").Stranded?) => void}
+ */
+export function addStranded(view, stranded) {
+  if (!stranded?.exact) return;
+  for (const region of [...view.regions.values()].filter(isSilent)) {
+    if (!stranded.holders.has(region.name)) region.onlyHere = 0;
+    else if (stranded.holders.size === 1) region.onlyHere = stranded.count;
+  }
+}
+
+/** @type {(view: any, stranded: import("./missing.mjs").Stranded?) => {text: string, note: string, tone: string}} */
+function riskOf(view, stranded) {
+  const regions = [...view.regions.values()];
+  const silent = regions.find(isSilent);
+  if (silent && !stranded) return { text: "–", note: `unknown for ${silent.name}`, tone: "warn" };
+  const holders = silent ? stranded.holders : new Set();
+  const others = regions.filter((region) => region.onlyHere > 0 && !holders.has(region.name));
+  const count = others.reduce((sum, region) => sum + region.onlyHere, silent ? stranded.count : 0);
+  const only = [...holders, ...others.map((region) => region.name)].join(", ");
+  const exact = !silent || stranded.exact;
+  return { text: `${exact ? "" : "≥ "}${formatCount(count)}`, tone: count > 0 || !exact ? "warn" : "",
+    note: only ? `only in ${only}` : exact ? "none waits for a replica" : `unknown for ${silent.name}` };
 }
 
 /** @type {(view: any) => {text: string, note: string, tone: string}} */
 function lagOf(view) {
   const behind = [...view.links.values()].filter((link) => link.pending > 0).sort((a, b) => b.lag - a.lag)[0];
   if (behind) return { text: formatMs(behind.lag), note: behind.key, tone: behind.kind === "up" ? "" : "warn" };
-  const silent = [...view.regions.values()].find((region) => region.stale);
+  const silent = [...view.regions.values()].find(isSilent);
   if (silent) return { text: "–", note: `unknown for ${silent.name}`, tone: "" };
   return { text: "none", note: "no write is waiting", tone: "" };
 }
 
-export function figuresOf(view) {
+/** @type {(view: any, report: import("./missing.mjs").MissingPanel) => Record<string, Record<string, string>>} */
+export function figuresOf(view, { stranded, overwritten }) {
   const serving = [...view.regions.values()].filter((region) => region.kind === "region");
   const up = serving.filter((region) => region.tone !== "bad" && region.state === "running" && region.heard);
-  const risky = serving.filter((region) => region.onlyHere > 0);
   const cut = [...view.links.values()].filter((link) => link.kind === "cut").length;
-  const only = risky.map((region) => region.name).join(", ");
   const alone = view.tables.filter((table) => table.onlyIn).map((table) => table.name);
   return {
     serving: { text: `${up.length} of ${serving.length}`, note: cut ? `${plural(cut, "link")} cut` : "all links up",
       tone: up.length < serving.length || cut ? "warn" : "" },
-    risk: { text: formatCount(risky.reduce((sum, region) => sum + region.onlyHere, 0)),
-      note: only ? `only in ${only}` : "none waits for a replica",
-      tone: risky.length ? "warn" : "" },
+    risk: riskOf(view, stranded),
     alone: { text: formatCount(alone.length), note: alone.join(", "), tone: alone.length ? "warn" : "" },
     lag: lagOf(view),
-    conflicts: { text: formatCount(Math.max(0, ...serving.map((region) => region.conflicts ?? 0))),
-      note: "noted in the ledger", tone: "" },
+    conflicts: { text: overwritten ?? (serving.every((region) => region.conflicts === 0) ? "0" : "–"),
+      note: "overwritten writes", tone: "" },
   };
 }
 
@@ -202,26 +219,21 @@ export function runOf(row) {
 }
 
 // An attribute value as a person writes it: {"M": {"a": {"N": "1"}}} is {a: 1}.
-function plainValue(value, depth) {
+function plainValue(value) {
   const [type, held] = Object.entries(value ?? {})[0] ?? [];
-  if (depth > 6) return "…";
-  if (type === "N") return held;
   if (type === "S") return JSON.stringify(held);
   if (type === "NULL") return "null";
-  if (type === "B") return `${held.length} base64`;
-  if (type === "L") return `[${held.map((each) => plainValue(each, depth + 1)).join(", ")}]`;
-  if (type === "M")
-    return `{${Object.entries(held).map(([name, each]) => `${name}: ${plainValue(each, depth + 1)}`).join(", ")}}`;
-  return Array.isArray(held) ? `{${held.join(", ")}}` : String(held);
+  if (type === "B") return `base64 "${held}"`;
+  if (type === "L") return `[${held.map(plainValue).join(", ")}]`;
+  if (type === "M") return `{${Object.entries(held).map(([name, each]) => `${name}: ${plainValue(each)}`).join(", ")}}`;
+  return Array.isArray(held) ? `{${held.map((each) => plainValue({ [type[0]]: each })).join(", ")}}` : String(held);
 }
-
-const shorten = (text, max) => (text.length > max ? `${text.slice(0, max - 1)}…` : text);
 
 export function plainItem(item, leaveOut = new Set()) {
   if (!item) return "deleted";
   const parts = Object.entries(item).filter(([name]) => !leaveOut.has(name))
-    .map(([name, value]) => `${name}: ${shorten(plainValue(value, 0), 80)}`);
-  return shorten(parts.join(", ") || "the same attributes", 240);
+    .map(([name, value]) => `${name}: ${plainValue(value)}`);
+  return parts.join(", ") || "the same attributes";
 }
 
 export function conflictOf(row) {

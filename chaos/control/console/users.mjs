@@ -7,7 +7,7 @@ import { extend, TrafficChart } from "./traffic.mjs";
 /**
  * @typedef {{name: string, state: string, health: string, route: string, users_percent: number, failure: string?,
  *   seconds: import("./traffic.mjs").Writes[]}} Copy
- * @typedef {(button: Element, what: string, requests: [string][]) => void} Act
+ * @typedef {(button: Element, what: string, path: string) => void} Act
  */
 
 /** The label and the route of each button. @type {((copy: Copy) => [string, string])[]} */
@@ -37,7 +37,7 @@ export class UsersPanel {
       const [button, [label, verb]] = [line.children[at], choose(copy)];
       say(button, label);
       mark(button, "aria-label", `${label} in ${copy.name}`);
-      button.onclick = () => this.act(button, `"${label}" in ${copy.name}`, [[`/v1/regions/${copy.name}/${verb}`]]);
+      button.onclick = () => this.act(button, `"${label}" in ${copy.name}`, `/v1/regions/${copy.name}/${verb}`);
     });
   }
 

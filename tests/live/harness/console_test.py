@@ -12,8 +12,9 @@ import tempfile
 import unittest
 import urllib.parse
 
+from lib import notes
 from lib.browser import BACKSPACE, ENTER, MISSING, SHIFT, TAB, Browser
-from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ApiError, ClusterTest, item, main, wait_until
+from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ApiError, Cluster, ClusterTest, item, main, wait_until
 
 SHOTS = os.environ.get("TIDEMARK_SHOTS")
 # Each text that is shown and the colour behind it, the nearest ancestor's that has one.
@@ -197,12 +198,9 @@ class Console(ClusterTest):
     def test_what_only_one_region_has_is_at_risk(self):
         self.region_to("isolate", JAPAN, back="rejoin")
         for n in range(7):
-            self.client(JAPAN).put(self.shared, pk=f"k{n}", v=n)
+            self.client(JAPAN, through_door=True).put(self.shared, pk=f"k{n}", v=n)
         self.see("#figure-risk", "7")
         self.see("#note-risk", f"only in {JAPAN}")
-        self.region_to("kill", JAPAN, back="restart")
-        self.see(self.card(JAPAN), "values as last heard")
-        self.assertIn("7", self.browser.text(f"{self.card(JAPAN)} .facts dd"))
 
     def test_labels_keep_apart(self):
         for width, all_labelled_up_to in ((1280, 3), (390, 2)):
@@ -267,7 +265,9 @@ class Console(ClusterTest):
         self.see("#figure-alone", "2")
         self.region_to("kill", JAPAN, back="restart")
         self.see(f"{self.card(JAPAN)} .state", "dead")
+        self.visit()
         self.assertIn(f"only in {JAPAN}", self.browser.text("#tables"))
+        self.assertEqual(self.browser.text("#figure-alone"), "2")
 
     def test_the_report_of_the_cluster_is_linked(self):
         self.browser.open(self.browser.run("return document.querySelector('#live-report a').href"))
@@ -280,10 +280,10 @@ class Console(ClusterTest):
         self.assertEqual(self.link(EUROPE, JAPAN)["delay_ms"], 250)
         self.assertEqual(self.link(JAPAN, EUROPE)["delay_ms"], 0)
         self.browser.press(BACKSPACE, BACKSPACE, BACKSPACE, "-", "1", ENTER)
-        self.see("#log", "A delay is a whole number")
+        self.see("#alert", "A delay is a whole number")
         self.tab_to("Heal everything", holding=SHIFT)
         self.browser.press(ENTER)
-        self.see("#log", f"The link from {EUROPE} to {JAPAN} has a delay of 0 ms.")
+        self.see("#log", "tidemark heal")
         self.assertEqual(self.link(EUROPE, JAPAN)["delay_ms"], 0)
         self.assert_quiet()
 
@@ -311,6 +311,26 @@ class Console(ClusterTest):
         self.assertFalse(self.region(EUROPE)["isolated"])
         self.assert_quiet()
 
+    def test_a_double_click_counts_once(self):
+        x, y = self.browser.run("const button = document.querySelector(arguments[0]); button.scrollIntoView();"
+                                "const { x, y } = button.getBoundingClientRect(); return [x + 5, y + 5]",
+                                f"[aria-label='Cut {USA} to {EUROPE}']")
+        for count in 1, 2:
+            for kind in "mousePressed", "mouseReleased":
+                self.browser.call("Input.dispatchMouseEvent", type=kind, x=x, y=y, button="left", clickCount=count)
+            self.see("#links .state", "cut")
+            wait_until("no button is busy", lambda: self.browser.text("#links [aria-busy]") is None)
+        self.assertEqual(self.link(USA, EUROPE)["state"], "cut")
+
+    def test_an_error_is_in_view(self):
+        self.browser.run("const kept = fetch; window.fetch = (path, how) => kept(path.replace('/cut', '/no'), how);"
+                         "const button = document.querySelector('#links tr:last-child td:last-child button');"
+                         "button.scrollIntoView(); button.click()")
+        self.see("[role=alert]", f"{JAPAN} to {EUROPE}")
+        self.assertTrue(self.browser.run(
+            "const alert = document.querySelector('[role=alert]'), { x, y } = alert.getBoundingClientRect();"
+            "return scrollY > 0 && document.elementFromPoint(x + 2, y + 2) === alert"))
+
     def test_throttles_by_keyboard(self):
         self.tab_to(f"Percent of requests to {USA}")
         self.browser.press(BACKSPACE, *"25")
@@ -319,7 +339,7 @@ class Console(ClusterTest):
         self.see(self.card(USA), "ProvisionedThroughputExceededException for 25% of requests")
         self.tab_to("Heal everything", holding=SHIFT)
         self.browser.press(ENTER)
-        self.see("#log", f"tidemark api heal {USA}")
+        wait_until("the throttling has ended", lambda: "api_faults" not in self.region(USA))
         self.assert_quiet()
 
     def test_delays_by_keyboard(self):
@@ -376,6 +396,12 @@ class Console(ClusterTest):
         self.see("#conflicts li", 'pk: "<b>k</b>"')
         self.assertEqual(linked_items(self.browser, "#conflicts"), [(self.shared, item(pk="<b>k</b>"))])
         self.assert_quiet()
+
+    def test_long_values_and_binary_keys_can_be_read(self):
+        shown = self.browser.run("""return import("/model.mjs").then(({ conflictOf }) => conflictOf({
+            key: { pk: { B: "AAH/" } }, winner: { item: { v: { S: arguments[0] } } }, loser: {} }))""", "x" * 300)
+        self.assertIn("AAH/", shown["key"])
+        self.assertIn("x" * 300, shown["winner"]["text"])
 
     def test_tab_order_follows_the_page(self):
         self.see("#last-run", "loss")
@@ -529,11 +555,74 @@ class Console(ClusterTest):
         self.assertEqual(self.ask("GET", "/v1/report")[1], b"the report of loss")
         told = self.answer("/v1/console")
         self.assertEqual(set(told), {"regions", "links", "replication", "groups", "tables", "faults", "journal",
-                                     "operation_batches"})
+                                     "operation_batches", "started_ms"})
         self.assertEqual(told["faults"], [])
         for query in ("0", "1001", "x", "-1", "99999999999999999999", ""):
             self.assertEqual(self.ask("GET", f"/v1/conflicts?newest={query}")[0].status, 400, query)
             self.assertEqual(self.ask("GET", f"/v1/console?seconds={query}")[0].status, 400, query)
+
+
+@unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+class Agreement(unittest.TestCase):
+    """The page's figures against those of the commands, on clusters of their own."""
+
+    @classmethod
+    def setUpClass(cls):
+        cls.browser = cls.enterClassContext(Browser())
+
+    def see(self, selector, text):
+        def shown():
+            self.browser.run("document.dispatchEvent(new Event('visibilitychange'))")
+            self.assertEqual(self.browser.text(selector), text)
+            return True
+        wait_until(f"{selector} is {text}", shown, poll=0.05)
+
+    def test_healing_keeps_the_configured_delays_and_puts_clocks_back(self):
+        cluster = self.enterContext(Cluster((USA, EUROPE), options=["--realistic"]))
+        delays = lambda: [link["delay_ms"] for link in cluster.status()["links"]]
+        before = delays()
+        self.assertGreater(min(before), 0)
+        cluster.command("link", "delay", USA, EUROPE, "900")
+        cluster.command("clock", "offset", USA, "5000")
+        self.browser.open(cluster.control + "/")
+        clock = f'[aria-labelledby="region-{USA}"] .facts div:last-child dd'
+        self.see(clock, "+5.0 s")
+        self.browser.run("document.getElementById('heal-all').click()")
+        self.see(clock, "±0")
+        self.assertEqual(delays(), before)
+
+    def test_figures_after_a_reload_and_after_a_restart(self):
+        with Cluster(REGIONS) as cluster:
+            def put(region, table, key):
+                cluster.client(region, through_door=True).put(table, pk=key, v=region + "." * 300)
+            pairs = {"one": (USA, EUROPE), "two": (EUROPE, JAPAN), "three": (JAPAN, USA)}  # no Region sees all
+            for table, pair in pairs.items():
+                cluster.make_global(table, pair)
+                cluster.cut_both(*pair)
+                for region in pair:
+                    put(region, table, "a")
+                cluster.heal_both(*pair)
+                cluster.wait_converged(table, pair)
+            cluster.command("region", "isolate", JAPAN)
+            for n in range(7):
+                put(JAPAN, "two", f"k{n}")
+            self.browser.open(cluster.control + "/")
+            self.see("#figure-conflicts", "3")
+            self.see("#figure-risk", "7")
+            cluster.command("region", "kill", JAPAN)
+            notes.one(cluster.command("report", "--json"), "accounting", stranded=7, overwritten=3)
+            self.browser.open(cluster.control + "/")
+            self.see("#figure-risk", "7")
+            self.see(f'[aria-labelledby="region-{JAPAN}"] .facts dd', "7")
+            self.see("#figure-conflicts", "3")
+            self.browser.run("document.querySelector('#conflicts summary').click()")
+            self.assertIn("." * 300, self.browser.text("#conflicts"))
+        with Cluster((USA, "us-west-2"), options=["--control", f"127.0.0.1:{cluster.control_port}"]):
+            wait_until("the old Regions are gone", lambda: self.browser.run(
+                "document.dispatchEvent(new Event('visibilitychange'));"
+                "return [...document.querySelectorAll('#regions h3')].map((h) => h.textContent)") == [USA, "us-west-2"])
+            self.see("#figure-conflicts", "0")
+            self.see("#conflicts", "")
 
 
 if __name__ == "__main__":

@@ -43,6 +43,11 @@ class Panel(unittest.TestCase):
         self.see(USA, "route off")
         if SHOTS:
             self.browser.picture(os.path.join(SHOTS, "users.png"), height=900)
+        self.browser.run("document.getElementById('heal-all').click()")
+        cluster.wait_for(USA, state="running")
+        self.see(USA, "Kill service")
+        wait_until("the control that healing leaves is named", lambda: "tidemark route on" in self.browser.run(
+            "return document.querySelector('[role=alert]').innerText"))
         self.browser.show(360)
         self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 360)
 

@@ -64,7 +64,7 @@ function pollDelay() {
   return failures ? Math.min(POLL_MS * 2 ** (failures - 1), POLL_TROUBLE_MS_MAX) : POLL_MS;
 }
 
-/** Whether all that the page holds is void: `up` has restarted, or a Region is gone. @type {(status: any) => boolean} */
+/** Whether `up` has restarted, or a Region is gone. @type {(status: any) => boolean} */
 const isAnotherCluster = ({ started_ms, regions }) => view !== null && (started_ms !== startedMs ||
   [...view.regions.keys()].some((name) => !regions.some((/** @type {any} */ region) => region.name === name)));
 

@@ -171,14 +171,15 @@ export function addStranded(view, stranded) {
 function riskOf(view, stranded) {
   const regions = [...view.regions.values()];
   const silent = regions.find(isSilent);
-  if (silent && !stranded) return { text: "–", note: `unknown for ${silent.name}`, tone: "warn" };
+  if (silent && !stranded?.exact && !stranded?.count)
+    return { text: "–", note: `unknown for ${silent.name}`, tone: "warn" };
   const holders = silent ? stranded.holders : new Set();
   const others = regions.filter((region) => region.onlyHere > 0 && !holders.has(region.name));
   const count = others.reduce((sum, region) => sum + region.onlyHere, silent ? stranded.count : 0);
   const only = [...holders, ...others.map((region) => region.name)].join(", ");
   const exact = !silent || stranded.exact;
-  return { text: `${exact ? "" : "≥ "}${formatCount(count)}`, tone: count > 0 || !exact ? "warn" : "",
-    note: only ? `only in ${only}` : exact ? "none waits for a replica" : `unknown for ${silent.name}` };
+  return { text: `${exact ? "" : "≥ "}${formatCount(count)}`, tone: count > 0 ? "warn" : "",
+    note: only ? `only in ${only}` : "none waits for a replica" };
 }
 
 /** @type {(view: any) => {text: string, note: string, tone: string}} */

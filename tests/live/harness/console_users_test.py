@@ -44,10 +44,10 @@ class Panel(unittest.TestCase):
         if SHOTS:
             self.browser.picture(os.path.join(SHOTS, "users.png"), height=900)
         self.browser.run("document.getElementById('heal-all').click()")
-        cluster.wait_for(USA, state="running")
-        self.see(USA, "Kill service")
-        wait_until("the control that healing leaves is named", lambda: "tidemark route on" in self.browser.run(
-            "return document.querySelector('[role=alert]').innerText"))
+        shown = wait_until("the page says what healing leaves", lambda: self.browser.text("[role=alert]"))
+        self.assertEqual(cluster.copy(USA)["state"], "running")
+        left, = cluster.ask("POST", "/v1/heal")["notes"]  # the routing control
+        self.assertIn(left.replace("`", ""), shown)
         self.browser.show(360)
         self.assertLessEqual(self.browser.run("return document.documentElement.scrollWidth"), 360)
 

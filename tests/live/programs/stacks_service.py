@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
-"""A service for the tests of the load balancer. It uses only the standard library, to start quickly. Its arguments
-are habits: `slow`, `deaf` (to SIGTERM), `tidy` (it needs a moment to end), `parent` (of a daemon) and `mute` (to its first request)."""
+"""A service for the tests of the load balancer. It uses only the standard library, to start quickly.
+Its arguments are habits: `slow`, `deaf` (to SIGTERM), `tidy` (it needs a moment to end), `parent` (of a daemon)
+and `mute` (to its first request)."""
 
 import http.client
 import json

@@ -313,11 +313,12 @@ void instances_stop(struct instances *instances)
     bool again = instances->stage == INSTANCES_STOPPING;
     instances->stage = INSTANCES_STOPPING;
     balancer_end_checks(instances);
-    instances_each(instance, instances)
+    instances_each(instance, instances) {
         if (again || !instance->runs || instance->state != INSTANCE_RUNNING)
             instance_kill(instance);
         else
             program_supervisor_ask(&instance->supervisor);
+    }
     uv_timer_start(&instances->stop_timer, on_grace_over, STOP_GRACE_MS, 0);
     cluster_end_waits(&instances->waits, false);
 }

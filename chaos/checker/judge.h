@@ -8,12 +8,14 @@
 
 #include "chaos/checker/measure/outcome.h"
 
-/* judge_verdict.c: the first fault that fails the run because it did nothing; NULL: there is none.
+/* exit_code.c: the first fault that fails the run because it did nothing; NULL: there is none.
  */
 const struct evidence_fault *judge_dud(const struct outcome *outcome);
 /* The first check with this verdict; or NULL. */
 const struct outcome_check *judge_first_check(const struct outcome *outcome,
                                               enum verdict_kind kind);
+/* Returns the graver of two results of checks, in which a failure outranks a doubt. */
+enum outcome_exit judge_graver(enum outcome_exit a, enum outcome_exit b);
 /* What a limit alone makes of the run. */
 enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found);
 
@@ -27,8 +29,6 @@ bool judge_is_incomplete(const struct outcome *outcome);
 bool judge_needs_complete(const struct outcome *outcome);
 /* Whether a live report has neither a write nor a user's request to judge by. */
 bool judge_is_empty(const struct outcome *outcome);
-/* Whether a pass is ruled out, because operations are unread or have not recovered in time. */
-bool judge_doubts_operations(const struct outcome *outcome);
 /* Whether a drill's run is only too slow, and by no more than Tidemark itself stood still. */
 bool judge_blames_stall(const struct outcome *outcome);
 /* The result of thresholds and checks together, which JSON has as `result`. It is a run's verdict.

@@ -35,6 +35,7 @@ struct drill_arguments {
     bool copies_cluster; /* its Regions, links and home rules are those of a running one */
     char *warning;       /* of the default routing; may be NULL */
     bool disk, print, json, quiet, instant, realistic, pass_credentials, sandbox, no_sandbox;
+    bool accepts_no_sandbox;
 };
 
 /* drill_options.c. False: `error` says why, or is empty if the refusal has been printed. */

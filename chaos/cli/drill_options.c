@@ -122,8 +122,10 @@ const struct option_row drill_options[] = {
      "the cluster", MEMBER(no_sandbox), .key = ""},
     {"sandbox", NULL, "Stop if this machine forbids the sandbox (default: go on without it)",
      MEMBER(sandbox)},
-    {"accept", DRILL_WAIVER_NO_SANDBOX, "Let hang and dns pass where the sandbox is forbidden",
+    {"accept", "WAIVER", "Let a check fail: CHECK[=NAME][@OUTAGE], or " DRILL_WAIVER_NO_SANDBOX "; repeatable",
      MEMBER(waivers)},
+    {"tolerate", "SHARE", "Ignore this share of lone failures in the outage errors (default: 1%)",
+     MEMBER(plan.tolerate)},
     {"units", "trace", "Count each trace id as a unit of work", MEMBER(plan.units)},
     {"print", NULL, "Only print the scenario, for `tidemark chaos run`", MEMBER(print)},
     {"seed", "N", "The seed of jitter, and the program's TIDEMARK_SEED (default: 1)",
@@ -200,12 +202,40 @@ static bool check_variables(const json_t *pairs, struct buf *error)
     return true;
 }
 
-static bool check_waivers(const json_t *waivers, struct buf *error)
+/* An operation's name may hold an @ too. It then has a slash or a space before it. */
+static bool read_waiver(const char *text, struct arena *arena, struct buf *error,
+                        struct row_waiver *ret)
 {
-    json_each(waiver, waivers)
-        if (!bytes_is(json_text(waiver), DRILL_WAIVER_NO_SANDBOX))
-            return text_fail(error, "--accept: expected " DRILL_WAIVER_NO_SANDBOX);
-    return true;
+    const char *at = strrchr(text, '@');
+    *ret = (struct row_waiver){.text = text};
+    for (uint32_t i = 0; at != NULL && i < DRILL_OUTAGE_COUNT; i++)
+        if (strcmp(at + 1, drill_outages[i].row.name) == 0)
+            ret->outage = &drill_outages[i].row;
+    if (at != NULL && ret->outage == NULL && strcspn(text, "/ ") > (size_t)(at - text))
+        return text_fail(error, "'%.64s' is no outage: `tidemark drill --help` lists them", at + 1);
+    return waiver_read(bytes_make(text, ret->outage != NULL ? (size_t)(at - text) : strlen(text)),
+                       arena, error, &ret->waiver);
+}
+
+static bool read_waivers(struct drill_arguments *arguments, struct buf *error)
+{
+    struct row_waivers *waivers = &arguments->plan.waivers;
+    struct buf reason cleanup(buf_deinit) = {0};
+    double share;
+    if (json_array_size(arguments->waivers) > WAIVERS_MAX)
+        return text_fail(error, "--accept: there are more than %d waivers", WAIVERS_MAX);
+    waivers->at = arena_array(&arguments->file.arena, struct row_waiver, WAIVERS_MAX);
+    json_each(waiver, arguments->waivers) {
+        if (bytes_is(json_text(waiver), DRILL_WAIVER_NO_SANDBOX))
+            arguments->accepts_no_sandbox = true;
+        else if (!read_waiver(json_string_value(waiver), &arguments->file.arena, &reason,
+                              &waivers->at[waivers->count++]))
+            return text_fail(error, "--accept: %s", buf_text(&reason));
+    }
+    if (arguments->plan.tolerate == NULL)
+        arguments->plan.tolerate = "1%";
+    return value_share(bytes_text(arguments->plan.tolerate), &share) ||
+           text_fail(error, "--tolerate: expected a share such as 1%%");
 }
 
 static bool check_requests(const struct drill_plan *plan, struct buf *error)
@@ -241,8 +271,8 @@ static bool check_values(struct drill_arguments *arguments, struct buf *error)
            check_time("after", plan->after, error) &&
            check_time("check-timeout", plan->check_timeout, error) &&
            check_time("setup-timeout", plan->setup_timeout, error) &&
-           check_waivers(arguments->waivers, error) &&
-           check_variables(arguments->variables, error) && check_requests(plan, error);
+           read_waivers(arguments, error) && check_variables(arguments->variables, error) &&
+           check_requests(plan, error);
 }
 
 /* ---- The whole ---- */

@@ -35,6 +35,8 @@ struct drill_plan {
     struct phrase default_down, default_after;
     uint64_t seed;
     struct thresholds thresholds;
+    struct row_waivers waivers;
+    const char *tolerate;
     bool routed;
     json_t *tables;             /* that the thresholds are about, where they can be; NULL: all */
     json_t *program;            /* its words; none if there are requests */

@@ -44,7 +44,7 @@ static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_o
         json_t *threshold;
     } rows[] = {
         {METRIC_ROUTED, plan->routed, json_true()},
-        {METRIC_STRAYS, has_rules, given(plan, METRIC_STRAYS, "<=0")},
+        {METRIC_STRAYS, has_rules, given(plan, METRIC_STRAYS, NULL)},
         {METRIC_TAKEOVER, true, given(plan, METRIC_TAKEOVER, plan->of_home ? ">=0s" : NULL)},
         {METRIC_USER_OUTAGE, has_service, given(plan, METRIC_USER_OUTAGE, ">=0s")},
         {METRIC_BOTH_WROTE, true, given(plan, METRIC_BOTH_WROTE, NULL)},
@@ -77,6 +77,21 @@ static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_o
         json_object_set_new(thresholds, scenario_metric_name(METRIC_FAILED_OVER), json_true());
     json_object_set_new(thresholds, scenario_metric_name(METRIC_SURVIVED), json_true());
     return thresholds;
+}
+
+static json_t *expect_of(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    json_t *checks = json_array(), *accepted cleanup(json_decrefp) = json_array();
+    for (enum scenario_check check = 0; check < CHECK_COUNT; check++)
+        json_array_append_new(checks, json_string(scenario_check_infos[check].name));
+    for (uint32_t i = 0; i < plan->waivers.count; i++)
+        if (row_waiver_applies(&plan->waivers.at[i], &outage->row))
+            json_array_append_new(accepted, text_json_new(plan->waivers.at[i].waiver.text));
+    json_t *expect = json_pack("{s:o, s:O*, s:s*}", "checks", checks, "accept",
+                               json_array_size(accepted) > 0 ? accepted : NULL, "tolerate",
+                               outage->row.by_chance ? plan->tolerate : NULL);
+    json_object_update_new(expect, thresholds_of(plan, outage));
+    return expect;
 }
 
 /* ---- Phases ---- */
@@ -187,7 +202,7 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
         to);
     put(next_phase,
         json_pack("{s:s, s:s, s:s}", "name", "after", "do", "heal-all", "for", plan->after), to);
-    put("\n  ],\n  \"expect\": ", thresholds_of(plan, outage), to);
+    put("\n  ],\n  \"expect\": ", expect_of(plan, outage), to);
     put(",\n  \"check\": ", command_of(plan->check, plan->check_words), to);
     put(",\n  \"check_timeout\": ", json_string(plan->check_timeout), to);
     if (wall_s > WALL_DEFAULT_S)

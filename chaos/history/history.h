@@ -259,4 +259,10 @@ static inline uint64_t history_end(const struct history_op *op)
 void history_print(const struct history *history, uint32_t index, const char *const *regions,
                    uint64_t origin_ns, struct buf *to);
 
+/* Whether two writes of a program have the same body. */
+static inline bool history_is_repeat(const struct history_op *a, const struct history_op *b)
+{
+    return a->part != 0 ? a->part == b->part : a->digest == b->digest;
+}
+
 #endif

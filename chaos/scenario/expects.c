@@ -315,7 +315,8 @@ static void read_all(struct reader *reader, const struct node *node, bool is_sto
         !reader_wants(reader, node, NODE_MAP, "a mapping such as {rpo_count: 0}"))
         return;
     for (const struct node *at = node->first; at != NULL; at = at->next)
-        read_metric(reader, at, &to);
+        if (is_stop_if || !scenario_read_checks(reader, at))
+            read_metric(reader, at, &to);
 }
 
 void scenario_read_expect(struct reader *reader, const struct node *node, void *into)
@@ -332,7 +333,7 @@ void scenario_read_stop_if(struct reader *reader, const struct node *node, void 
 
 static json_t *limits_schema(bool is_stop_if)
 {
-    json_t *properties = json_object();
+    json_t *properties = is_stop_if ? json_object() : scenario_schema_checks();
     for (enum scenario_metric metric = 0; metric < SCENARIO_METRIC_COUNT; metric++) {
         const struct metric_info *info = scenario_metric_info(metric);
         const char *form = info->unit == METRIC_UNIT_BOOL ? "truth"

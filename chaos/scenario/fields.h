@@ -258,5 +258,9 @@ json_t *scenario_schema_homes(void);
 json_t *scenario_schema_phases(void);
 json_t *scenario_schema_expect(void);
 json_t *scenario_schema_stop_if(void);
+/* checks.c. False: this member of `expect` is none of `checks`, `accept` and `tolerate`. */
+bool scenario_read_checks(struct reader *reader, const struct node *node);
+/* The schemas of those three members. */
+json_t *scenario_schema_checks(void);
 
 #endif

@@ -15,6 +15,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "chaos/scenario/checks.h"
 #include "chaos/scenario/metric.h"
 #include "chaos/scenario/service.h"
 #include "chaos/scenario/verbs.h"
@@ -399,6 +400,7 @@ struct scenario {
     const char *const *user_check; /* a command like workload.exec; NULL: none */
     uint64_t check_timeout_ns;
     struct scenario_expects expect, stop_if;
+    struct scenario_checks checks;
     struct scenario_budgets budgets;
     bool saved; /* set it before scenario_read if the text is that of a saved run */
     const char *removed_threshold; /* the key of one that only such a run may have; or NULL */

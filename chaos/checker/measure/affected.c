@@ -8,17 +8,12 @@
 #include "chaos/checker/measure/measure.h"
 #include "conflict/base/array.h"
 
-/* A worker has made a write that ends more than this after its operation. The margin allows for
- * programs whose clocks count whole milliseconds. */
-#define WORKER_LAG_NS UINT64_C(3000000)
-
 #define WORD(name, text) text,
 const char *const affected_harms[] = {HARMS(WORD)};
 
-struct habit {        /* of one name */
-    uint64_t lag_ns;  /* the longest time from a success to its first write, before the outage */
-    uint64_t last_ns; /* the start of its last success with a write */
-    uint64_t tables;  /* in which its successes before the outage have written items */
+struct habit {       /* of one name */
+    uint64_t lag_ns; /* the longest time from a success to its first write, before the outage */
+    uint64_t tables; /* in which its successes before the outage have written items */
     uint32_t successes, items;
     bool skips;  /* one of those successes had no write */
     bool varies; /* they wrote different numbers of items, or may have */
@@ -71,10 +66,7 @@ static void learn_habits(struct study *study)
 {
     operations_each(row, study->log) {
         const uint64_t stored_ns = study->traces[row - study->log->rows].stored_ns;
-        if (!is_watched(study, row) || stored_ns == 0)
-            continue;
-        numbers_raise(&study->habits[row->name].last_ns, row->start_ns);
-        if (stored_ns < study->outage_ns)
+        if (is_watched(study, row) && stored_ns != 0 && stored_ns < study->outage_ns)
             numbers_raise(&study->habits[row->name].lag_ns, numbers_since(row->end_ns, stored_ns));
     }
     operations_each(row, study->log) {
@@ -92,71 +84,35 @@ static void learn_habits(struct study *study)
 
 /* ---- Later successes ---- */
 
-/* Returns the first end of a fault that the operation has met, or 0. */
-static uint64_t find_fault_end(const struct study *study, const struct operation *row)
+/* Whether the program was stopped before its worker could make the operation's writes. */
+static bool is_cut_short(const struct study *study, const struct operation *row)
 {
-    const struct operation_figures *found = &study->outcome->operations;
-    uint64_t end_ns = UINT64_MAX;
-    for (uint32_t i = 0; i < found->disturbance_count; i++) {
-        const struct disturbance *fault = &found->disturbances[i];
-        if (fault->kind != DISTURBANCE_ROUTING && fault->from_ns >= study->outage_ns &&
-            fault->from_ns <= row->end_ns && fault->to_ns > row->start_ns)
-            numbers_lower(&end_ns, fault->to_ns);
-    }
-    return end_ns != UINT64_MAX ? end_ns : 0;
-}
-
-/* Whether a fault may have kept the operation's requests from the front door. */
-static bool may_have_been_cut_off(const struct evidence *evidence, const struct operation *row)
-{
-    for (uint32_t i = 0; i < evidence->fault_count; i++) {
-        const struct evidence_fault *fault = &evidence->faults[i];
-        if (measure_stops_region(fault) && !scenario_verb_has(fault->verb, VERB_OF_API) &&
-            fault->from_ns <= row->end_ns && (fault->to_ns == 0 || fault->to_ns > row->start_ns))
-            return true;
-    }
-    return false;
-}
-
-/* Whether the evidence rules out each harmless reason for a success that has stored nothing. */
-static bool is_drop_certain(const struct study *study, const struct operation *row,
-                            const struct affected_trace *trace)
-{
-    const struct evidence *evidence = study->outcome->evidence;
-    const struct habit *habit = &study->habits[row->name];
-    const uint64_t fault_end_ns = find_fault_end(study, row);
-    return habit->successes >= AFFECTED_STORES_MIN && habit->lag_ns <= WORKER_LAG_NS &&
-           fault_end_ns != 0 && habit->last_ns >= fault_end_ns && !trace->refused &&
-           !trace->unsure && (trace->failed || may_have_been_cut_off(evidence, row)) &&
-           !evidence->versions->ids_cut && evidence->direct_writes == 0;
+    return study->log->source == OPERATIONS_OF_PROGRAM &&
+           row->end_ns + 2 * study->habits[row->name].lag_ns >= study->log->stopped_ns;
 }
 
 static void judge_success(struct study *study, const struct operation *row)
 {
     const struct habit *habit = &study->habits[row->name];
     const struct affected_trace trace = affected_trace(&study->tracer, row, habit->tables);
-    const bool has_count = habit->successes >= AFFECTED_STORES_MIN && !habit->varies;
-    const bool has_fewer =
-        !trace.uncounted && habit->tables != 0 && trace.items < (has_count ? habit->items : 1);
-    if (trace.stored_ns == 0) {
-        /* Skip a success at the run's end, because a worker may not have made its write yet. */
-        if (trace.failed || habit->last_ns >= row->start_ns + 2 * habit->lag_ns ||
-            find_fault_end(study, row) != 0)
-            affected_add(&study->tracer, HARM_DROPPED, !is_drop_certain(study, row, &trace));
-    } else if (has_count && trace.items > habit->items) {
+    const bool has_count = !habit->varies && habit->tables != 0;
+    const bool has_fewer = trace.stored_ns == 0 || (has_count && !trace.uncounted &&
+                                                    trace.items - trace.unfinished < habit->items);
+    if (has_count && trace.items > habit->items)
         affected_add(&study->tracer, HARM_DUPLICATED, false);
-    } else if ((trace.gave_up || has_fewer) && find_fault_end(study, row) != 0) {
-        affected_add(&study->tracer, HARM_DROPPED, true);
-    }
+    else if (has_fewer && !trace.refused && !is_cut_short(study, row))
+        affected_add(&study->tracer, HARM_DROPPED,
+                     trace.unsure || study->outcome->evidence->versions->ids_cut ||
+                         study->outcome->evidence->direct_writes > 0);
 }
 
 static void judge_successes(struct study *study)
 {
     operations_each(row, study->log) {
         const struct habit *habit = &study->habits[row->name];
-        if (!is_watched(study, row) || habit->successes == 0 || habit->skips)
+        if (!is_watched(study, row) || habit->successes < AFFECTED_STORES_MIN || habit->skips)
             continue;
-        study->outcome->affected.checked += habit->successes >= AFFECTED_STORES_MIN;
+        study->outcome->affected.checked++;
         if (!is_before_outage(study, row))
             judge_success(study, row);
     }
@@ -196,7 +152,7 @@ static void conclude(const struct outcome *outcome, struct verdict *verdict)
     verdict_figure(verdict, "checked", all->checked);
     verdict_figure(verdict, "dropped", dropped);
     if (dropped > 0) {
-        verdict_worsen(verdict, VERDICT_WRONG, "%s succeeded, but stored nothing",
+        verdict_worsen(verdict, VERDICT_WRONG, "%s succeeded, but stored less than usual",
                        text_counted(dropped, "operation").text);
         for (uint32_t i = 0; i < dropped && verdict->op_count < VERDICT_MORE_MAX; i++)
             verdict_add_list(verdict, all->at[i].writes, all->at[i].write_count > 0);

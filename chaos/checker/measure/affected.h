@@ -64,14 +64,13 @@ struct affected_tracer {
 #define AFFECTED_ALL_TABLES UINT64_MAX
 
 struct affected_trace {
-    uint64_t stored_ns; /* the end of its first write to an item that it stored; 0: it has none */
-    uint64_t tables;    /* of `items` */
-    uint32_t items;     /* that it has put or updated for itself alone */
-    bool uncounted;     /* it may have written further items */
-    bool unsure;        /* nobody knows whether some write of it took effect */
-    bool failed;        /* a write of it has failed, and not by its condition */
-    bool gave_up;       /* its last write to some item that counts has failed for good */
-    bool refused;       /* one has failed its condition */
+    uint64_t stored_ns;  /* the end of its first write to an item that it stored; 0: it has none */
+    uint64_t tables;     /* of `items` */
+    uint32_t items;      /* that it has put or updated for itself alone */
+    uint32_t unfinished; /* those of them to which its last write has failed for good */
+    bool uncounted;      /* it may have written further items */
+    bool unsure;         /* nobody knows whether some write of it took effect */
+    bool refused;        /* a write has failed its condition on an item that is not its own */
 };
 
 void affected_tracer_init(struct affected_tracer *tracer);

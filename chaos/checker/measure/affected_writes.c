@@ -178,28 +178,16 @@ static enum item_state state_of_item(const struct affected_tracer *tracer, uint3
     return state;
 }
 
-static bool is_repeat(const struct history_op *a, const struct history_op *b)
-{
-    return a->part != 0 ? a->part == b->part : a->digest == b->digest;
-}
-
-/* Whether the operation has given up its last write to the item. An item that it has never written
- * counts only if its key holds an id, because a retry may draw another key. */
+/* Whether the operation's last write to the item has failed for good. */
 static bool is_given_up(const struct affected_tracer *tracer, uint32_t first, uint32_t end)
 {
     const struct history_op *last = tracer->writes[end - 1].op;
-    const enum item_state state = state_of_item(tracer, first, end);
-    struct operation_id id;
-    if (last->key == HISTORY_KEY_NONE || state == ITEM_TEMPORARY)
-        return false;
     for (const struct own_write *write = &tracer->writes[first]; write < &tracer->writes[end];
          write++)
-        if (is_repeat(write->op, last) &&
+        if (history_is_repeat(write->op, last) &&
             (history_answered(write->op) || state_of_write(tracer, write) != ITEM_UNWRITTEN))
             return false;
-    return state != ITEM_UNWRITTEN ||
-           operation_id_find(bytes_text(tracer->outcome->versions->items[last->key].key), &id) !=
-               NULL;
+    return true;
 }
 
 static uint64_t table_of(const struct affected_tracer *tracer, uint32_t write)
@@ -213,18 +201,16 @@ static void trace_item(const struct affected_tracer *tracer, uint32_t first, uin
     const enum item_state state = state_of_item(tracer, first, end);
     for (uint32_t i = first; i < end; i++) {
         const struct history_op *op = tracer->writes[i].op;
-        trace->refused |= op->reason == HISTORY_REASON_CONDITION;
-        trace->failed |= !history_answered(op);
+        trace->refused |= op->reason == HISTORY_REASON_CONDITION && state != ITEM_OWN;
         if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&
             (trace->stored_ns == 0 || op->return_ns < trace->stored_ns))
             trace->stored_ns = op->return_ns;
     }
-    trace->gave_up |=
-        (table_of(tracer, first) & tracer->tables) != 0 && is_given_up(tracer, first, end);
     trace->unsure |= state == ITEM_UNSURE;
     trace->uncounted |= state == ITEM_UNSURE || state == ITEM_TOUCHED;
     if (state == ITEM_OWN && (table_of(tracer, first) & tracer->tables) != 0) {
         trace->items++;
+        trace->unfinished += is_given_up(tracer, first, end);
         trace->tables |= table_of(tracer, first);
     }
 }
@@ -263,7 +249,7 @@ static struct write_fate fate_of(const struct affected_tracer *tracer,
 static bool adds_nothing(const struct affected_tracer *tracer, const struct own_write *write,
                          const struct own_write *earlier)
 {
-    return is_repeat(write->op, earlier->op) ||
+    return history_is_repeat(write->op, earlier->op) ||
            tracer->fates[index_of(tracer, write)].unacknowledged ||
            (write->claim->shared && write->op->invoke_ns > tracer->row->end_ns);
 }
@@ -328,8 +314,9 @@ void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful)
             state_of_item(tracer, first, end = end_of_item(tracer, first));
         if (harm == HARM_DUPLICATED
                 ? state == ITEM_OWN && (table_of(tracer, first) & tracer->tables) != 0
-                : is_given_up(tracer, first, end) ||
-                      (state <= ITEM_UNSURE && tracer->writes[first].item != HISTORY_KEY_NONE))
+                : tracer->writes[first].item != HISTORY_KEY_NONE &&
+                      (state <= ITEM_UNSURE ||
+                       (state == ITEM_OWN && is_given_up(tracer, first, end))))
             writes[entry->write_count++] = index_of(tracer, &tracer->writes[first]);
     }
 }

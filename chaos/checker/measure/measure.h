@@ -181,4 +181,31 @@ bool measure_may_have_written(const struct outcome *outcome);
 /* Whether the Regions have writes that no request at the front door explains. */
 bool measure_bypassed_door(const struct outcome *outcome);
 
+/* measure_risk.c: the peak of one table's writes at risk, or with NULL of all, after the gaps. */
+struct range measure_widened_peak(const struct outcome *outcome, enum scenario_metric metric,
+                                  const char *table);
+/* Why a threshold on a loss may have been met only by luck. */
+struct risk_excess {
+    enum scenario_metric metric; /* of `peak` */
+    struct range peak;           /* measured: an outage at the worst moment would have broken it */
+    uint64_t lag_ns; /* not 0: a lag as long as this would break it, and the run was too short */
+};
+struct risk_excess measure_risk_excess(const struct outcome *outcome,
+                                       const struct outcome_expect *met);
+
+/* measure_instances.c: for how long after the faults the Region's instance had not come back when
+ * the load stopped. 0: it was back, it crashed, or the time is too short to say. */
+uint64_t measure_instance_absence_ns(const struct outcome *outcome, uint8_t region);
+
+/* measure_operations.c: the tightest threshold on the failover time, or 0. */
+uint64_t measure_failover_threshold_ns(const struct scenario_expects *expects);
+/* Whether a pass is ruled out, because operations are unread or have not recovered in time. */
+bool measure_doubts_operations(const struct outcome *outcome);
+
+/* Whether the fault keeps all clients from its Regions, and does not just fail some requests. */
+static inline bool measure_cuts_off_region(const struct evidence_fault *fault)
+{
+    return measure_stops_region(fault) && !scenario_verb_has(fault->verb, VERB_OF_API);
+}
+
 #endif

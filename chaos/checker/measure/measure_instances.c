@@ -295,3 +295,20 @@ void measure_instances(struct outcome *outcome)
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
         outcome->users.green[i] = find_green(outcome, i);
 }
+
+#define USUAL_START_NS UINT64_C(5000000000) /* a shorter wait for an instance shows nothing */
+
+uint64_t measure_instance_absence_ns(const struct outcome *outcome, uint8_t region)
+{
+    const struct evidence *evidence = outcome->evidence;
+    uint64_t healed_ns = 0;
+    unsigned down = 0;
+    balancer_log_each(event, &outcome->evidence->balancer_log)
+        balancer_event_track(event, BALANCER_DOWN, &down);
+    for (uint32_t i = 0; i < evidence->fault_count; i++)
+        numbers_raise(&healed_ns,
+                      evidence->faults[i].to_ns != 0 ? evidence->faults[i].to_ns : UINT64_MAX);
+    uint64_t ns = numbers_since(healed_ns, evidence->operations.stopped_ns);
+    bool is_absent = down >> region & 1 && healed_ns != 0 && ns >= USUAL_START_NS;
+    return is_absent && measure_find_instance_crash(outcome) == NULL ? ns : 0;
+}

@@ -108,13 +108,24 @@ struct operation measure_operation(const struct outcome *outcome, const struct o
     return taken;
 }
 
+static bool is_left_out(const struct outcome *outcome, const struct operation *row)
+{
+    const struct scenario_texts names = outcome->operations.left_out;
+    for (uint32_t i = 0; i < names.count; i++)
+        if (strcmp(names.at[i], operation_name(&outcome->evidence->operations, row)) == 0)
+            return true;
+    return false;
+}
+
 /* The caller frees the copy. */
-static struct operation *copy_rows(const struct outcome *outcome)
+static struct operation *copy_rows(const struct outcome *outcome, uint32_t *ret_count)
 {
     const struct operation_log *log = &outcome->evidence->operations;
     struct operation *rows = xcalloc((size_t)log->count + 1, sizeof(*rows));
-    for (uint32_t i = 0; i < log->count; i++)
-        rows[i] = measure_operation(outcome, &log->rows[i]);
+    *ret_count = 0;
+    operations_each(row, log)
+        if (!is_left_out(outcome, row))
+            rows[(*ret_count)++] = measure_operation(outcome, row);
     return rows;
 }
 
@@ -169,8 +180,7 @@ static bool has_begun_earlier(const struct outcome *outcome)
                              log->failed_before_ns + CLOSE_NS > found->figures.all.from_ns)));
 }
 
-/* Returns the tightest threshold on the failover time, or 0. */
-static uint64_t find_threshold(const struct scenario_expects *expects)
+uint64_t measure_failover_threshold_ns(const struct scenario_expects *expects)
 {
     double ns = INFINITY;
     for (const struct scenario_expect *at = expects->at;
@@ -194,8 +204,9 @@ static void measure_workload(struct outcome *outcome)
     list_disturbances(outcome, 0);
     for (enum rto_class class = 0; class < RTO_CLASS_COUNT; class ++)
         found->naming.names[found->naming.count++] = rto_class_text(class);
-    struct recovery_history history = {rows, count, found->disturbances, found->disturbance_count,
-                                       .threshold_ns = find_threshold(&outcome->scenario->expect)};
+    struct recovery_history history = {
+        rows, count, found->disturbances, found->disturbance_count,
+        .threshold_ns = measure_failover_threshold_ns(&outcome->scenario->expect)};
     recovery_sort(&history);
     recovery_measure(&history, false, &found->figures);
 }
@@ -239,14 +250,16 @@ void measure_operations(struct outcome *outcome)
     list_disturbances(outcome,
                       is_of_balancer(outcome) ? first_ns : find_first_use(outcome, first_ns));
     naming_choose(log, find_calm_end(found, first_ns), &outcome->arena, &found->naming);
-    struct operation *rows cleanup(array_free) = copy_rows(outcome);
+    uint32_t count;
+    struct operation *rows cleanup(array_free) = copy_rows(outcome, &count);
     struct recovery_history history = {rows,
-                                       log->count,
+                                       count,
                                        found->disturbances,
                                        found->disturbance_count,
-                                       find_threshold(&outcome->scenario->expect),
+                                       measure_failover_threshold_ns(&outcome->scenario->expect),
                                        .may_stall = !is_of_balancer(outcome)};
     recovery_sort(&history);
+    recovery_tolerate(&history, outcome->scenario->checks.tolerate);
     recovery_measure(&history, false, &found->figures);
     found->spread_ns = found->figures.spread_ns;
     found->required =
@@ -269,6 +282,13 @@ const struct disturbance *measure_find_unrecovered(const struct outcome *outcome
         if (found->disturbances[i].unrecovered)
             return &found->disturbances[i];
     return NULL;
+}
+
+bool measure_doubts_operations(const struct outcome *outcome)
+{
+    return outcome->evidence->operations.unread.count > 0 ||
+           evidence_missed_rate(outcome->evidence) ||
+           (outcome->scenario->workload.must_recover && measure_find_unrecovered(outcome) != NULL);
 }
 
 static bool has_strong_table(const struct versions *versions)

@@ -107,3 +107,47 @@ struct range measure_of_at_risk(const struct outcome *outcome, const struct scen
     }
     return peak;
 }
+
+struct range measure_widened_peak(const struct outcome *outcome, enum scenario_metric metric,
+                                  const char *table)
+{
+    return gaps_widen_table(
+        &outcome->gaps, table, metric,
+        measure_peak(outcome, &(struct scenario_expect){(uint8_t)metric, .table = table}));
+}
+
+/* Returns how long the links' lag can keep a write from all other Regions. Only the Regions count
+ * that had writes at risk. */
+static uint64_t longest_lag_ns(const struct outcome *outcome)
+{
+    const struct scenario_cluster *cluster = &outcome->scenario->cluster;
+    uint64_t longest_ns = 0;
+    for (uint32_t i = 0; i < outcome->evidence->peak_count; i++) {
+        const struct evidence_peak *peak = &outcome->evidence->peaks[i];
+        uint64_t least_ns = UINT64_MAX;
+        for (uint8_t to = 0; to < cluster->region_count; to = scenario_next_data(cluster, to))
+            if (to != peak->region && peak->region < cluster->region_count)
+                numbers_lower(&least_ns, 2 * cluster->link[peak->region][to].lag_ns);
+        numbers_raise(&longest_ns, peak->count > 0 && least_ns != UINT64_MAX ? least_ns : 0);
+    }
+    return longest_ns;
+}
+
+struct risk_excess measure_risk_excess(const struct outcome *outcome,
+                                       const struct outcome_expect *met)
+{
+    const struct scenario_expect *expect = met->expect;
+    struct risk_excess excess = {.metric = expect->metric == METRIC_AT_RISK_TIME
+                                               ? METRIC_AT_RISK_TIME
+                                               : measure_risk_of_loss(expect->metric)};
+    if (excess.metric == SCENARIO_METRIC_COUNT)
+        return excess;
+    const struct range peak = measure_widened_peak(outcome, excess.metric, expect->table);
+    const uint64_t lag_ns =
+        excess.metric == METRIC_AT_RISK_TIME && peak.least > 0 ? longest_lag_ns(outcome) : 0;
+    if (peak.least > met->range.most && range_compare(peak, expect) == THRESHOLD_BROKEN)
+        excess.peak = peak;
+    else if ((double)lag_ns > met->range.most && !scenario_expect_holds(expect, (double)lag_ns))
+        excess.lag_ns = lag_ns;
+    return excess;
+}

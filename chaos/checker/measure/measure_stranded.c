@@ -58,8 +58,7 @@ static void count_write(struct outcome *outcome, const struct downtimes *downtim
         enum delay delay = delayed_find(outcome->versions, down, write);
         if (delay == DELAY_NONE)
             break;
-        if (outcome->delays != NULL &&
-            outcome->delays[write - outcome->versions->at] != DELAY_CERTAIN)
+        if (outcome->delays[write - outcome->versions->at] != DELAY_CERTAIN)
             outcome->delays[write - outcome->versions->at] = (uint8_t)delay;
         measure_count_write(&own, delay == DELAY_UNKNOWN || op->maybe_read,
                             numbers_since(op->return_ns, down->down_ns));
@@ -79,8 +78,7 @@ void measure_delayed(struct outcome *outcome)
         return;
     for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
         list_downtimes(outcome, i, &downtimes);
-    if (versions->claim_count > 0)
-        outcome->delays = arena_calloc(&outcome->arena, versions->count, sizeof(*outcome->delays));
+    outcome->delays = arena_calloc(&outcome->arena, versions->count, sizeof(*outcome->delays));
     bool *lost cleanup(array_free) = xcalloc(versions->count, sizeof(*lost));
     for (uint32_t i = 0; i < outcome->missing.count; i++) {
         const struct missing_write *write = &outcome->missing.at[i];

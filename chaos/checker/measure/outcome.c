@@ -48,11 +48,14 @@ const char *outcome_text(struct outcome *outcome, const char *format, ...)
     return bytes_copy_text(&outcome->arena, bytes_text(text));
 }
 
-bool outcome_has_threshold(const struct outcome *outcome, enum scenario_metric metric)
+bool outcome_has_table_threshold(const struct outcome *outcome, enum scenario_metric metric,
+                                 const char *table)
 {
-    for (uint32_t i = 0; i < outcome->scenario->expect.count; i++)
-        if (outcome->scenario->expect.at[i].metric == metric &&
-            outcome->scenario->expect.at[i].table == NULL)
+    for (uint32_t i = 0; i < outcome->scenario->expect.count; i++) {
+        const struct scenario_expect *expect = &outcome->scenario->expect.at[i];
+        if (expect->metric == metric &&
+            (expect->table == NULL || (table != NULL && strcmp(table, expect->table) == 0)))
             return true;
+    }
     return false;
 }

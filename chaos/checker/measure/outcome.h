@@ -51,6 +51,7 @@ struct outcome_check {
     const char *name; /* of the checker */
     struct verdict verdict;
     uint64_t took_ns;
+    bool waived; /* so it has no part in the verdict */
 };
 
 /* One line of `expect`. */
@@ -58,6 +59,7 @@ struct outcome_expect {
     const struct scenario_expect *expect;
     struct range range;
     enum threshold_result result;
+    bool waived;  /* so it has no part in the verdict */
     json_t *note; /* one of the outcome's */
 };
 
@@ -107,7 +109,7 @@ struct outcome {
     struct missing_writes missing; /* of a program */
     struct proven_loss *recalled;  /* further lost writes, whose rows are gone */
     uint32_t recalled_count;
-    uint8_t *delays; /* by version: enum delay. NULL unless writes hold operations' ids */
+    uint8_t *delays; /* by version: enum delay. NULL in a live report, or without versions */
     struct rto_table rto;
     struct error_figures errors;
     struct failover_outage worst_outage; /* for `failed_over` */
@@ -124,6 +126,8 @@ struct outcome {
     struct accounting accounting;
     struct table_figures *tables; /* of a program, by history_op.table */
     uint32_t table_count;
+    struct check_finding *findings; /* of the checks that the scenario names (checks/checks.h) */
+    uint32_t finding_count;
     enum outcome_exit exit; /* the verdict */
 
     /* report_summarize fills the rest (chaos/report/note.h). */
@@ -146,7 +150,17 @@ void outcome_deinit(struct outcome *outcome);
 const char *outcome_text(struct outcome *outcome, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-bool outcome_has_threshold(const struct outcome *outcome, enum scenario_metric metric);
+/* Whether a threshold on the measurement is about this table, or about all. */
+bool outcome_has_table_threshold(const struct outcome *outcome, enum scenario_metric metric,
+                                 const char *table);
+static inline bool outcome_has_threshold(const struct outcome *outcome, enum scenario_metric metric)
+{
+    return outcome_has_table_threshold(outcome, metric, NULL);
+}
+static inline bool outcome_has_check(const struct outcome *outcome, enum scenario_check check)
+{
+    return (outcome->scenario->checks.set >> check & 1) != 0;
+}
 
 /* Whether the clients were a program of the user's. */
 static inline bool outcome_is_program(const struct outcome *outcome)

@@ -194,3 +194,49 @@ uint64_t untested_stall_ns(const struct outcome *outcome)
     }
     return total_ns > RTO_FAST_NS ? total_ns : 0;
 }
+
+static bool lacks_replica(const struct evidence *evidence, const char *id, uint8_t region)
+{
+    for (uint32_t i = 0; i < evidence->table_count; i++)
+        if (strcmp(evidence->tables[i].id, id) == 0)
+            return evidence->tables[i].fate == EVIDENCE_TABLE_KEPT &&
+                   !(evidence->tables[i].regions >> region & 1);
+    return false;
+}
+
+/* Skips a table that only other Regions wrote before the stop, because those writes did not move.
+ */
+static struct foreign_table find_foreign_table(const struct outcome *outcome,
+                                               const struct evidence_fault *stop)
+{
+    const struct versions *versions = outcome->versions;
+    const uint8_t lost = (uint8_t)__builtin_ctzll(stop->regions);
+    uint64_t *writers cleanup(array_free) = xcalloc(versions->name_count, sizeof(*writers));
+    bool *seen cleanup(array_free) = xcalloc(versions->table_count, sizeof(*seen));
+    for (uint32_t i = 0; i < outcome->history.count; i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        if (!failover_is_write(op) || op->outcome != HISTORY_OK || op->key == HISTORY_KEY_NONE)
+            continue;
+        uint32_t table = versions->items[op->key].table;
+        if (op->invoke_ns < stop->from_ns)
+            writers[op->table] |= UINT64_C(1) << op->region;
+        if (op->invoke_ns < stop->from_ns || (stop->to_ns != 0 && op->invoke_ns > stop->to_ns) ||
+            op->region == lost || seen[table])
+            continue;
+        seen[table] = true;
+        if ((writers[op->table] == 0 || writers[op->table] >> lost & 1) &&
+            lacks_replica(outcome->evidence, versions->tables[table].id, lost))
+            return (struct foreign_table){versions->names[op->table].text, lost, op->region};
+    }
+    return (struct foreign_table){0};
+}
+
+struct foreign_table untested_find_foreign_table(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->evidence->fault_count && outcome->versions != NULL; i++) {
+        const struct evidence_fault *fault = &outcome->evidence->faults[i];
+        if (measure_stops_region(fault) && fault->regions != 0)
+            return find_foreign_table(outcome, fault);
+    }
+    return (struct foreign_table){0};
+}

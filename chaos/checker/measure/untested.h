@@ -32,4 +32,11 @@ void untested_find_first_requests(const struct outcome *outcome, uint64_t *ret_n
 /* Returns for how long Tidemark itself stood still during the longest wait; 0 if only briefly. */
 uint64_t untested_stall_ns(const struct outcome *outcome);
 
+/* A table that took writes during the first stop, and has no replica in the stopped Region. */
+struct foreign_table {
+    const char *name; /* NULL: there is none */
+    uint8_t lost, other;
+};
+struct foreign_table untested_find_foreign_table(const struct outcome *outcome);
+
 #endif

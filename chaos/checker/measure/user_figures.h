@@ -85,6 +85,7 @@ struct user_figures {
 
 /* What measure_operations.c finds. */
 struct operation_figures {
+    struct scenario_texts left_out; /* the caller may name operations that are not to count */
     struct naming naming;
     struct recovery_figures figures;
     struct disturbance *disturbances;

@@ -127,6 +127,27 @@ void recovery_sort(struct recovery_history *history)
                 by_name_disturbance_and_start, history);
 }
 
+void recovery_tolerate(struct recovery_history *history, double share)
+{
+    struct operation *rows = history->rows, before = {.outcome = OPERATION_FAILED};
+    uint64_t totals[NAMES_MAX] = {0};
+    uint32_t kept = 0;
+    for (uint32_t i = 0; i < history->count; i++)
+        totals[rows[i].name] += rows[i].count;
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct operation row = rows[i], *after = i + 1 < history->count ? &rows[i + 1] : &row;
+        uint32_t *tolerated = &history->tolerated[row.name];
+        if (row.outcome == OPERATION_FAILED && row.count == 1 && before.name == row.name &&
+            before.outcome == OPERATION_OK && after->name == row.name &&
+            after->outcome == OPERATION_OK && *tolerated + 1 <= share * (double)totals[row.name])
+            ++*tolerated;
+        else
+            rows[kept++] = row;
+        before = row;
+    }
+    history->count = kept;
+}
+
 /* ---- Names ---- */
 
 static void find_names(struct judge *judge)
@@ -301,6 +322,16 @@ static const struct operation *find_failback(struct rows rows, const struct dist
     return first;
 }
 
+/* Whether a name that has not recovered was still in trouble in the outage's last second. */
+static bool is_troubled_at_end(struct rows rows, const struct tally *tally, uint64_t end_ns)
+{
+    bool tried = false;
+    rows_each(row, rows)
+        tried |= row->end_ns + HANG_NS >= end_ns;
+    return tally->troubled &&
+           (tally->failed_until_ns + HANG_NS >= end_ns || (tried && tally->successes == 0));
+}
+
 /* Judges a name's operations in the outage of the n-th disturbance. Returns those that are left to
  * tally: the later ones, or all if the outage continues after its fault. */
 static struct rows judge_outage(const struct judge *judge, uint8_t name, uint32_t n,
@@ -320,6 +351,8 @@ static struct rows judge_outage(const struct judge *judge, uint8_t name, uint32_
     tally_add(&within, during, fresh, outage->to_ns);
     if (hanging != NULL || (within.outage != NULL && !has_recovered(&within))) {
         outage->unrecovered = true;
+        if (hanging != NULL || is_troubled_at_end(during, &within, outage->to_ns))
+            outage->unserved_names |= UINT64_C(1) << name;
         numbers_raise(&outage->troubled_ns,
                       hanging != NULL ? outage->to_ns : within.failed_until_ns);
         if (!judge->required)
@@ -423,6 +456,17 @@ static uint64_t find_slow_before(const struct judge *judge, struct rows rows)
     return threshold_ns != 0 && longest_ns > threshold_ns ? longest_ns : 0;
 }
 
+static bool fails_in_the_end(const struct recovery_history *history, struct rows rows)
+{
+    const struct operation *last = NULL;
+    uint64_t healed_ns = 0;
+    for (uint32_t i = 0; i < history->disturbance_count; i++)
+        numbers_raise(&healed_ns, history->disturbances[i].to_ns);
+    rows_each(row, rows)
+        last = row->outcome != OPERATION_UNFINISHED ? row : last;
+    return last != NULL && last->outcome == OPERATION_FAILED && last->start_ns > healed_ns;
+}
+
 static void judge_waits(const struct judge *judge, uint8_t name)
 {
     const struct rows rows = judge->names[name].rows;
@@ -449,6 +493,9 @@ static void judge_waits(const struct judge *judge, uint8_t name)
             figures->slowest.wait_ns = wait_ns;
         }
     }
+    own->counts[OPERATION_FAILED] += judge->history->tolerated[name];
+    figures->counts[OPERATION_FAILED] += judge->history->tolerated[name];
+    own->fails_in_the_end = fails_in_the_end(judge->history, rows);
     own->slow_before_ns = find_slow_before(judge, rows);
     numbers_raise(&figures->least_ns, own->slow_before_ns == 0 ? own->longest_wait_ns : 0);
 }
@@ -529,7 +576,7 @@ void recovery_measure(const struct recovery_history *history, bool required,
         struct disturbance *each = &history->disturbances[i];
         each->names = names_under(&judge, each);
         each->unrecovered = each->kind == DISTURBANCE_STOP && history->count == 0;
-        each->troubled_ns = 0;
+        each->troubled_ns = each->unserved_names = 0;
         judge_silences(&judge, each);
     }
     for (uint8_t name = 0; name < NAMES_MAX; name++)

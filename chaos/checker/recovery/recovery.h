@@ -33,9 +33,10 @@ struct disturbance {
     uint64_t moved_ns, moved_regions;
 
     /* recovery_measure sets these. */
-    uint64_t names;       /* bits: those that must work under it */
-    bool unrecovered;     /* by to_ns */
-    uint64_t troubled_ns; /* if so: the latest time at which an operation failed or hung; or 0 */
+    uint64_t names;          /* bits: those that must work under it */
+    uint64_t unserved_names; /* bits: those that were seen not to work at to_ns */
+    bool unrecovered;        /* by to_ns */
+    uint64_t troubled_ns;    /* if so: the latest time at which an operation failed or hung; or 0 */
 };
 
 /* What gives the upper bound, or why there is none. */
@@ -68,6 +69,7 @@ struct recovery_name {
     uint64_t recovery_ns;    /* its longest; 0: it needed none; or RECOVERY_NEVER */
     uint64_t stall_ns;       /* its longest in an outage; 0: it had none */
     uint16_t error;          /* of its first failure that counts */
+    bool fails_in_the_end;   /* its last finished operation began after all faults, and failed */
 };
 
 struct recovery_figures {
@@ -92,12 +94,16 @@ struct recovery_history {
     uint32_t disturbance_count;
     uint64_t threshold_ns; /* the tightest one on the failover time; 0: there is none */
     bool may_stall;        /* the program starts the operations, and so can hold them back */
+    uint32_t tolerated[NAMES_MAX]; /* failures that recovery_tolerate has taken out of `rows` */
 };
 
 /* Sorts the disturbances, and joins those that lie within an outage to it. Returns their number. */
 uint32_t recovery_join_disturbances(struct disturbance *disturbances, uint32_t count);
 /* Puts the operations into the order that recovery_measure needs. */
 void recovery_sort(struct recovery_history *history);
+/* Takes out failures that lie between two successes of their name, up to this share of the name's
+ * operations. They then count only as failed operations. */
+void recovery_tolerate(struct recovery_history *history, double share);
 /* `required`: the operations must recover before each outage ends. */
 void recovery_measure(const struct recovery_history *history, bool required,
                       struct recovery_figures *ret);

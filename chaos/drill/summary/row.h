@@ -16,6 +16,24 @@ struct row_outage {
     bool fails_connects, by_chance;
 };
 
+/* A waiver of a drill, which may be of one outage. */
+struct row_waiver {
+    struct waiver waiver;
+    const char *text;                /* as it was typed */
+    const struct row_outage *outage; /* NULL: all */
+};
+
+struct row_waivers {
+    struct row_waiver *at;
+    uint32_t count;
+};
+
+static inline bool row_waiver_applies(const struct row_waiver *waiver,
+                                      const struct row_outage *outage)
+{
+    return waiver->outage == NULL || waiver->outage == outage;
+}
+
 enum row_failover { ROW_TIMED, ROW_NO_ERRORS, ROW_STAYED, ROW_CRASHED };
 
 /* The gravest comes last. */

@@ -352,3 +352,9 @@ bool evidence_leaves_out(const struct evidence *evidence, uint16_t origin)
             return evidence->left_out_regions >> i & 1;
     return evidence->left_out_regions != 0;
 }
+
+bool evidence_has_function(const struct evidence *evidence, const char *name)
+{
+    (void)name;
+    return evidence->triggers.counted;
+}

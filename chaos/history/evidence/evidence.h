@@ -424,6 +424,8 @@ bool evidence_has_namesake(const struct evidence *evidence, const struct evidenc
 bool evidence_is_relative(const struct evidence_table *table, const struct evidence_table *other);
 /* Whether it is a former replica that lives on as a table of its own. */
 bool evidence_has_departed(const struct evidence_table *table);
+/* Whether a Lambda function of this name had a trigger. */
+bool evidence_has_function(const struct evidence *evidence, const char *name);
 /* The text of the first event of that kind; NULL: there is none. */
 const char *evidence_find_event(const struct evidence *evidence, const char *kind);
 static inline bool evidence_has_event(const struct evidence *evidence, const char *kind)

@@ -123,4 +123,10 @@ uint64_t operation_log_regions(const struct operation_log *log, uint64_t from_ns
 /* Drops the operations that began after this time. */
 void operation_log_cut(struct operation_log *log, uint64_t until_ns);
 
+static inline const char *operation_name(const struct operation_log *log,
+                                         const struct operation *row)
+{
+    return row->name != 0 ? operation_texts_get(&log->names, row->name) : "";
+}
+
 #endif

@@ -4,9 +4,9 @@
  */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/checker/measure/overwrites.h"
 #include "chaos/report/html/page.h"
 #include "chaos/report/lost.h"
-#include "chaos/report/overwrites.h"
 #include "chaos/report/report.h"
 #include "chaos/report/summary/summary.h"
 #include "conflict/base/array.h"

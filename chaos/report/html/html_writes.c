@@ -6,10 +6,10 @@
 #include <math.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/checker/measure/overwrites.h"
 #include "chaos/history/items.h"
 #include "chaos/report/html/chart.h"
 #include "chaos/report/lost.h"
-#include "chaos/report/overwrites.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
 

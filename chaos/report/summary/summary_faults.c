@@ -5,9 +5,9 @@
 #include "chaos/report/summary/summary.h"
 
 #include "chaos/checker/measure/measure.h"
+#include "chaos/checker/measure/overwrites.h"
 #include "chaos/history/items.h"
 #include "chaos/report/lost.h"
-#include "chaos/report/overwrites.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"

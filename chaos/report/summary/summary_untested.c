@@ -18,42 +18,9 @@ static bool has_met_threshold(const struct outcome *outcome, enum scenario_metri
     return false;
 }
 
-static bool lacks_replica(const struct evidence *evidence, const char *id, uint8_t region)
+static bool has_clean_homes(const struct outcome *outcome)
 {
-    for (uint32_t i = 0; i < evidence->table_count; i++)
-        if (strcmp(evidence->tables[i].id, id) == 0)
-            return evidence->tables[i].fate == EVIDENCE_TABLE_KEPT &&
-                   !(evidence->tables[i].regions >> region & 1);
-    return false;
-}
-
-/* Warns if writes during this stop went to a table that has no replica in the stopped Region. Skips
- * a table that only other Regions wrote before the stop, because those writes did not move. */
-static void add_foreign_table(struct summary *summary, const struct evidence_fault *stop)
-{
-    const struct outcome *outcome = summary->outcome;
-    const struct versions *versions = outcome->versions;
-    const uint8_t lost = (uint8_t)__builtin_ctzll(stop->regions);
-    uint64_t *writers cleanup(array_free) = xcalloc(versions->name_count, sizeof(*writers));
-    bool *seen cleanup(array_free) = xcalloc(versions->table_count, sizeof(*seen));
-    for (uint32_t i = 0; i < outcome->history.count; i++) {
-        const struct history_op *op = &outcome->history.ops[i];
-        if (!failover_is_write(op) || op->outcome != HISTORY_OK || op->key == HISTORY_KEY_NONE)
-            continue;
-        uint32_t table = versions->items[op->key].table;
-        if (op->invoke_ns < stop->from_ns)
-            writers[op->table] |= UINT64_C(1) << op->region;
-        if (op->invoke_ns < stop->from_ns || (stop->to_ns != 0 && op->invoke_ns > stop->to_ns) ||
-            op->region == lost || seen[table])
-            continue;
-        seen[table] = true;
-        if ((writers[op->table] == 0 || writers[op->table] >> lost & 1) &&
-            lacks_replica(outcome->evidence, versions->tables[table].id, lost)) {
-            note_add(summary, NOTE_FAILOVER_TO_NO_REPLICA, facts_region(outcome, lost),
-                     versions->names[op->table].text, facts_region(outcome, op->region));
-            return;
-        }
-    }
+    return outcome_has_check(outcome, CHECK_HOMES) && measure(outcome, METRIC_STRAYS).most == 0;
 }
 
 /* Warns of what a drill's own thresholds let pass. A program has no strays if it stops writing, or
@@ -69,14 +36,12 @@ static void add_drill_warnings(struct summary *summary)
                  measure_find_table(outcome, excused.at[i])->written ? NULL : excused.at[i]);
     if (!has_met_threshold(outcome, METRIC_FAILED_OVER))
         return;
-    for (uint32_t i = 0; i < outcome->evidence->fault_count && outcome->versions != NULL; i++) {
-        const struct evidence_fault *fault = &outcome->evidence->faults[i];
-        if (measure_stops_region(fault) && fault->regions != 0) {
-            add_foreign_table(summary, fault);
-            break;
-        }
-    }
-    if (!has_met_threshold(outcome, METRIC_STRAYS) || outcome_has_threshold(outcome, METRIC_ROUTED))
+    const struct foreign_table foreign = untested_find_foreign_table(outcome);
+    if (foreign.name != NULL)
+        note_add(summary, NOTE_FAILOVER_TO_NO_REPLICA, facts_region(outcome, foreign.lost),
+                 foreign.name, facts_region(outcome, foreign.other));
+    if ((!has_met_threshold(outcome, METRIC_STRAYS) && !has_clean_homes(outcome)) ||
+        outcome_has_threshold(outcome, METRIC_ROUTED))
         return;
     const struct routing routing = routing_judge(outcome, NULL);
     const struct routing_finding *found = &routing.first[ROUTING_RETURN_UNWRITTEN];

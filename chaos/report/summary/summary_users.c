@@ -8,8 +8,6 @@
 #include "chaos/checker/measure/measure.h"
 #include "chaos/report/lost.h"
 
-#define USUAL_START_NS UINT64_C(5000000000) /* a shorter wait for an instance shows nothing */
-
 /* The evidence of the failover time. */
 static void add_cause(struct summary *summary, const struct user_period *period)
 {
@@ -160,25 +158,6 @@ static void add_region(struct summary *summary, uint8_t region)
         note_add(summary, NOTE_SERVICE_CRASHED, name, summary_moment(outcome, crash->at_ns).text);
 }
 
-/* Warns of an instance that was still starting at the end of a drill. */
-static void add_unfinished_start(struct summary *summary, uint8_t region)
-{
-    const struct outcome *outcome = summary->outcome;
-    const struct evidence *evidence = outcome->evidence;
-    uint64_t healed_ns = 0;
-    unsigned down = 0;
-    balancer_log_each(event, &outcome->evidence->balancer_log)
-        balancer_event_track(event, BALANCER_DOWN, &down);
-    for (uint32_t i = 0; i < evidence->fault_count; i++)
-        numbers_raise(&healed_ns,
-                      evidence->faults[i].to_ns != 0 ? evidence->faults[i].to_ns : UINT64_MAX);
-    uint64_t ns = numbers_since(healed_ns, evidence->operations.stopped_ns);
-    if (down >> region & 1 && healed_ns != 0 && ns >= USUAL_START_NS &&
-        outcome_has_threshold(outcome, METRIC_SURVIVED) &&
-        measure_find_instance_crash(outcome) == NULL)
-        note_add(summary, NOTE_INSTANCE_NOT_BACK, facts_region(outcome, region), note_duration(ns));
-}
-
 void summary_users(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
@@ -192,6 +171,9 @@ void summary_users(struct summary *summary)
     add_overlap(summary);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
         add_region(summary, i);
-        add_unfinished_start(summary, i);
+        if (outcome_has_threshold(outcome, METRIC_SURVIVED) &&
+            measure_instance_absence_ns(outcome, i) > 0)
+            note_add(summary, NOTE_INSTANCE_NOT_BACK, facts_region(outcome, i),
+                     note_duration(measure_instance_absence_ns(outcome, i)));
     }
 }

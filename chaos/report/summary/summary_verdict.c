@@ -273,7 +273,7 @@ void summary_verdict(struct summary *summary)
     if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN) {
         add_check(summary, judge_first_check(outcome, VERDICT_UNKNOWN));
         note_add(summary, NOTE_LIMITS_UNKNOWN, counts[OUTCOME_UNKNOWN]);
-        if (counts[OUTCOME_UNKNOWN] == 0 && judge_doubts_operations(outcome))
+        if (counts[OUTCOME_UNKNOWN] == 0 && measure_doubts_operations(outcome))
             note_add(summary, NOTE_OPERATIONS_IN_DOUBT);
         note_add(summary, NOTE_THRESHOLD_REMOVED, outcome->scenario->removed_threshold);
         if (untested_lacks_sandbox(outcome))

@@ -1,9 +1,8 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/report/overwrites.h"
+#include "chaos/checker/measure/overwrites.h"
 
 #include "chaos/history/items.h"
-#include "chaos/report/lost.h"
 #include "conflict/base/array.h"
 
 /* A kept version, or an overwritten write. */
@@ -25,10 +24,11 @@ static int newest_first(const void *one, const void *other)
 }
 
 /* With skewed clocks the earlier request can win. The conflict still begins with the later one. */
-static struct overwrite later_of(const struct history_op *a, const struct history_op *b)
+static struct overwrite later_of(const struct history_op *ops, uint32_t loser, uint32_t winner)
 {
-    const struct history_op *later = a->return_ns > b->return_ns ? a : b;
-    return (struct overwrite){later->return_ns, history_writer(later)};
+    const struct history_op *later =
+        &ops[ops[loser].return_ns > ops[winner].return_ns ? loser : winner];
+    return (struct overwrite){later->return_ns, winner, history_writer(later)};
 }
 
 struct overwrite *overwrites_new(const struct outcome *outcome)
@@ -38,10 +38,12 @@ struct overwrite *overwrites_new(const struct outcome *outcome)
     struct overwrite *all = xcalloc(missing->count, sizeof(*all));
     struct entry *entries cleanup(array_free) = NULL;
     uint32_t count = 0, cap = 0;
-    for (uint32_t i = 0; i < missing->count; i++)
-        if (lost_is_in(&missing->at[i], LOST_OVERWRITTEN))
+    for (uint32_t i = 0; i < missing->count; i++) {
+        all[i].winner = VERSIONS_NO_OP;
+        if (missing->at[i].reason == MISSING_OVERWRITTEN)
             *array_add(entries, count, cap) =
                 (struct entry){missing->at[i].version, ops[missing->at[i].op].key, i, false};
+    }
     if (count == 0 || outcome->versions == NULL)
         return all;
     for (uint32_t i = 1; i < outcome->versions->count; i++) {
@@ -55,6 +57,6 @@ struct overwrite *overwrites_new(const struct outcome *outcome)
         if (each->kept)
             next = each;
         else if (next != NULL && next->item == each->item && next->index != VERSIONS_NO_OP)
-            all[each->index] = later_of(&ops[missing->at[each->index].op], &ops[next->index]);
+            all[each->index] = later_of(ops, missing->at[each->index].op, next->index);
     return all;
 }

@@ -2,6 +2,7 @@
 /* Compares the measurements with their thresholds, and gives the verdict. The exit code, each form
  * of the report and the helpers' assertions only pass that verdict on. */
 
+#include "chaos/checker/checks/checks.h"
 #include "chaos/checker/judge.h"
 #include "chaos/checker/measure/instant.h"
 #include "chaos/checker/measure/measure.h"
@@ -44,7 +45,7 @@ const struct evidence_fault *judge_dud(const struct outcome *outcome)
 const struct outcome_check *judge_first_check(const struct outcome *outcome, enum verdict_kind kind)
 {
     for (uint32_t i = 0; i < outcome->check_count; i++)
-        if (outcome->checks[i].verdict.kind == kind)
+        if (outcome->checks[i].verdict.kind == kind && !outcome->checks[i].waived)
             return &outcome->checks[i];
     return NULL;
 }
@@ -59,24 +60,25 @@ const struct outcome_check *judge_disagreement(const struct outcome *outcome)
 
 enum outcome_exit judge_limit(const struct outcome *outcome, const struct outcome_expect *found)
 {
-    return found->result == THRESHOLD_UNKNOWN          ? OUTCOME_UNKNOWN
-           : found->result == THRESHOLD_HOLDS          ? OUTCOME_PASS
-           : measure_is_timing(outcome, found->expect) ? OUTCOME_SLOW
-                                                       : OUTCOME_WRONG;
+    return found->result == THRESHOLD_HOLDS || found->waived ? OUTCOME_PASS
+           : found->result == THRESHOLD_UNKNOWN              ? OUTCOME_UNKNOWN
+           : measure_is_timing(outcome, found->expect)       ? OUTCOME_SLOW
+                                                             : OUTCOME_WRONG;
 }
 
-static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
+enum outcome_exit judge_graver(enum outcome_exit a, enum outcome_exit b)
 {
     static const uint8_t ranks[] = {
-        [OUTCOME_SLOW] = 1, [OUTCOME_UNKNOWN] = 2, [OUTCOME_WRONG] = 3, [OUTCOME_HARNESS] = 4};
+        [OUTCOME_UNKNOWN] = 1, [OUTCOME_SLOW] = 2, [OUTCOME_WRONG] = 3, [OUTCOME_HARNESS] = 4};
     return ranks[b] > ranks[a] ? b : a;
 }
 
-bool judge_doubts_operations(const struct outcome *outcome)
+/* Among a scenario's own thresholds, a doubt about the data outranks a missed time. */
+static enum outcome_exit graver(enum outcome_exit a, enum outcome_exit b)
 {
-    return outcome->evidence->operations.unread.count > 0 ||
-           evidence_missed_rate(outcome->evidence) ||
-           (outcome->scenario->workload.must_recover && measure_find_unrecovered(outcome) != NULL);
+    const enum outcome_exit exit = judge_graver(a, b);
+    return exit == OUTCOME_SLOW && (a == OUTCOME_UNKNOWN || b == OUTCOME_UNKNOWN) ? OUTCOME_UNKNOWN
+                                                                                  : exit;
 }
 
 /* Whether the threshold only asks for proof that the program has worked. A drill sets such ones. */
@@ -92,12 +94,13 @@ static bool asks_for_proof(const struct outcome *outcome, const struct scenario_
 static enum outcome_exit result_of_thresholds(const struct outcome *outcome)
 {
     enum outcome_exit others = OUTCOME_PASS;
-    enum outcome_exit unproven = judge_doubts_operations(outcome) || untested_lacks_sandbox(outcome)
-                                     ? OUTCOME_UNKNOWN
-                                     : OUTCOME_PASS;
+    const bool in_doubt = !outcome_has_check(outcome, CHECK_RECOVERY) && /* else that has it */
+                          (measure_doubts_operations(outcome) || untested_lacks_sandbox(outcome));
+    enum outcome_exit unproven = in_doubt ? OUTCOME_UNKNOWN : OUTCOME_PASS;
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         const struct outcome_expect *found = &outcome->expects[i];
-        if (found->result == THRESHOLD_UNKNOWN && asks_for_proof(outcome, found->expect))
+        if (judge_limit(outcome, found) == OUTCOME_UNKNOWN &&
+            asks_for_proof(outcome, found->expect))
             unproven = OUTCOME_UNKNOWN;
         else
             others = graver(others, judge_limit(outcome, found));
@@ -112,7 +115,7 @@ struct scenario_until judge_awaited(const struct outcome *outcome, uint32_t phas
                                          : (struct scenario_until){0};
 }
 
-static enum outcome_exit result_of_checks(const struct outcome *outcome)
+static enum outcome_exit result_of_checkers(const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
     if (evidence->harness != NULL || judge_disagreement(outcome) != NULL ||
@@ -133,15 +136,25 @@ static enum outcome_exit result_of_checks(const struct outcome *outcome)
     return slow ? OUTCOME_SLOW : OUTCOME_PASS;
 }
 
+/* Whether a check has failed by anything but a threshold. */
+static bool has_own_failure(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->finding_count; i++)
+        check_each_problem(problem, &outcome->findings[i]) if (problem->result == CHECK_FAILED &&
+                                                               !problem->waiver &&
+                                                               !problem->threshold) return true;
+    return false;
+}
+
 bool judge_blames_stall(const struct outcome *outcome)
 {
     if (!evidence_is_of_drill(outcome->evidence) || result_of_thresholds(outcome) != OUTCOME_SLOW ||
-        result_of_checks(outcome) != OUTCOME_PASS)
+        result_of_checkers(outcome) != OUTCOME_PASS || has_own_failure(outcome))
         return false;
     const double stall_ns = (double)untested_stall_ns(outcome);
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         const struct outcome_expect *found = &outcome->expects[i];
-        if (found->result == THRESHOLD_BROKEN &&
+        if (found->result == THRESHOLD_BROKEN && !found->waived &&
             (scenario_metric_info(found->expect->metric)->unit != METRIC_UNIT_TIME ||
              !scenario_expect_holds(found->expect, found->range.least - stall_ns)))
             return false;
@@ -153,7 +166,11 @@ enum outcome_exit judge_with_checks(const struct outcome *outcome)
 {
     if (judge_blames_stall(outcome))
         return OUTCOME_HARNESS;
-    return graver(result_of_thresholds(outcome), result_of_checks(outcome));
+    enum outcome_exit exit = graver(result_of_thresholds(outcome), result_of_checkers(outcome));
+    for (uint32_t i = 0; i < outcome->finding_count; i++)
+        exit =
+            judge_graver(exit, check_exit(outcome->findings[i].check, outcome->findings[i].result));
+    return exit;
 }
 
 /* Writes outside the journal can meet a threshold, and so can the operations of a program that
@@ -200,5 +217,6 @@ void judge_thresholds(struct outcome *outcome)
             found->range = widen_to_whole_run(found->expect->metric, found->range);
         found->result = instant_compare(outcome, found->range, found->expect);
     }
+    checks_judge(outcome);
     outcome->exit = verdict_of(outcome);
 }

@@ -1,0 +1,9 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The check `check`: the user's own command. */
+
+#include "chaos/checker/checks/checks.h"
+
+void check_of_check(struct check_finding *finding)
+{
+    check_take_checker(finding, CHECKER_USER);
+}

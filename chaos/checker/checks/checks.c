@@ -1,0 +1,145 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/checker/checks/checks.h"
+
+#include "conflict/base/array.h"
+
+enum outcome_exit check_exit(enum scenario_check check, enum check_result result)
+{
+    if (result != CHECK_FAILED)
+        return result == CHECK_PASSED ? OUTCOME_PASS : OUTCOME_UNKNOWN;
+    return scenario_check_infos[check].timing ? OUTCOME_SLOW : OUTCOME_WRONG;
+}
+
+void checks_judge(struct outcome *outcome)
+{
+    static void (*const functions[])(struct check_finding *) = {
+#define X(enumerator, name, ...) check_of_##name,
+        SCENARIO_CHECK_MAP(X)
+#undef X
+    };
+    outcome->findings = arena_array(&outcome->arena, struct check_finding, CHECK_COUNT);
+    for (enum scenario_check check = 0; check < CHECK_COUNT; check++) {
+        if (!outcome_has_check(outcome, check))
+            continue;
+        struct check_finding *finding = &outcome->findings[outcome->finding_count++];
+        *finding = (struct check_finding){outcome, .check = check};
+        if (outcome->evidence->fault_count > 0 || !evidence_is_of_drill(outcome->evidence))
+            functions[check](finding);
+        else
+            check_add(finding, (struct check_problem){CHECK_UNKNOWN,
+                                                      .text = "The run ended before its outage.",
+                                                      .metric = SCENARIO_METRIC_COUNT});
+    }
+}
+
+/* ---- Subjects ---- */
+
+static bool has_operation(const struct operation_log *log, const char *name)
+{
+    uint16_t tried = 0;
+    operations_each(row, log) {
+        if (row->name != tried && strcmp(operation_name(log, row), name) == 0)
+            return true;
+        tried = row->name;
+    }
+    return false;
+}
+
+static bool has_table(const struct evidence *evidence, const char *name)
+{
+    for (uint32_t i = 0; i < evidence->table_count; i++)
+        if (strcmp(evidence->tables[i].name, name) == 0)
+            return true;
+    return false;
+}
+
+bool checks_know_subject(const struct outcome *outcome, const struct waiver *waiver)
+{
+    const struct evidence *evidence = outcome->evidence;
+    const uint8_t subjects = scenario_check_infos[waiver->check].subjects;
+    return waiver->subject == NULL ||
+           (subjects & SUBJECT_TABLE && has_table(evidence, waiver->subject)) ||
+           (subjects & SUBJECT_OPERATION &&
+            has_operation(&evidence->operations, waiver->subject)) ||
+           (subjects & SUBJECT_FUNCTION && evidence_has_function(evidence, waiver->subject));
+}
+
+/* ---- Problems ---- */
+
+void check_add(struct check_finding *finding, struct check_problem problem)
+{
+    const struct scenario_checks *checks = &finding->outcome->scenario->checks;
+    for (uint32_t i = 0; i < checks->waiver_count && problem.waiver == NULL; i++)
+        if (waiver_covers(&checks->waivers[i], finding->check, problem.subject))
+            problem.waiver = &checks->waivers[i];
+    if (problem.threshold != NULL)
+        problem.threshold->waived = problem.waiver != NULL;
+    if (problem.checker != NULL)
+        problem.checker->waived = problem.waiver != NULL;
+    if (problem.waiver == NULL && problem.result > finding->result)
+        finding->result = problem.result;
+    *arena_add(&finding->outcome->arena, finding->problems, finding->count, finding->cap) = problem;
+}
+
+void check_add_threshold(struct check_finding *finding, struct outcome_expect *threshold)
+{
+    if (threshold->result != THRESHOLD_HOLDS)
+        check_add(finding, (struct check_problem){
+                               threshold->result == THRESHOLD_BROKEN ? CHECK_FAILED : CHECK_UNKNOWN,
+                               threshold->expect->table, .metric = threshold->expect->metric,
+                               .threshold = threshold});
+}
+
+bool check_take_thresholds(struct check_finding *finding, enum scenario_metric metric)
+{
+    struct outcome *outcome = finding->outcome;
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        if (outcome->expects[i].expect->metric == metric)
+            check_add_threshold(finding, &outcome->expects[i]);
+    return outcome_has_threshold(outcome, metric);
+}
+
+void check_take_checker(struct check_finding *finding, enum checker checker)
+{
+    struct outcome *outcome = finding->outcome;
+    for (struct outcome_check *found = outcome->checks;
+         found < outcome->checks + outcome->check_count; found++)
+        if (found->checker == checker && found->verdict.kind != VERDICT_OK)
+            check_add(finding,
+                      (struct check_problem){
+                          found->verdict.kind == VERDICT_WRONG ? CHECK_FAILED : CHECK_UNKNOWN,
+                          .text = bytes_copy_text(&outcome->arena, buf_view(&found->verdict.text)),
+                          .metric = SCENARIO_METRIC_COUNT, .checker = found});
+}
+
+void check_take_gap(struct check_finding *finding, enum scenario_metric metric)
+{
+    if (measure(finding->outcome, metric).gap != NULL)
+        check_add(finding, (struct check_problem){CHECK_UNKNOWN, .metric = metric});
+}
+
+void check_take_harm(struct check_finding *finding, enum harm harm, const char *harm_text,
+                     const char *advice)
+{
+    struct outcome *outcome = finding->outcome;
+    const struct operation_log *log = &outcome->evidence->operations;
+    uint32_t(*counts)[2] cleanup(array_free) = xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*counts));
+    for (uint32_t i = 0; i < outcome->affected.count; i++) {
+        const struct affected_operation *each = &outcome->affected.at[i];
+        counts[log->rows[each->row].name][each->doubtful] += each->harm == harm;
+    }
+    for (uint16_t name = 1; name <= OPERATION_TEXTS_MAX; name++) {
+        const bool doubtful = counts[name][false] == 0;
+        const uint32_t count = counts[name][doubtful];
+        if (count == 0)
+            continue;
+        const char *subject = operation_texts_get(&log->names, name);
+        check_add(finding, (struct check_problem){
+                               doubtful ? CHECK_UNKNOWN : CHECK_FAILED, subject, count,
+                               outcome_text(outcome, "%s%s of %s %s.", doubtful ? "Perhaps " : "",
+                                            text_counted(count, "successful operation").text,
+                                            subject, harm_text),
+                               advice, .metric = SCENARIO_METRIC_COUNT});
+    }
+}

@@ -1,0 +1,38 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The check `crashes`: neither the program nor an instance ends by itself, and each instance comes
+ * back after the outage. */
+
+#include "chaos/checker/checks/checks.h"
+
+void check_of_crashes(struct check_finding *finding)
+{
+    struct outcome *outcome = finding->outcome;
+    bool has_threshold = false;
+    for (uint32_t i = 0; i < outcome->expect_count; i++) {
+        struct outcome_expect *found = &outcome->expects[i];
+        has_threshold |= found->expect->metric == METRIC_SURVIVED;
+        if (found->expect->metric == METRIC_SURVIVED && found->result == THRESHOLD_BROKEN)
+            check_add_threshold(finding, found); /* a doubt about it is one of `recovery` */
+    }
+    if (!has_threshold && measure(outcome, METRIC_SURVIVED).most == 0)
+        check_add(finding, (struct check_problem){
+                               CHECK_FAILED, .text = "Your program or service ended by itself.",
+                               .metric = METRIC_SURVIVED});
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
+        const char *region = outcome->scenario->cluster.region[i].name;
+        const uint64_t ns = measure_instance_absence_ns(outcome, i);
+        if (ns == 0)
+            continue;
+        check_add(finding,
+                  (struct check_problem){
+                      CHECK_FAILED,
+                      .text = outcome_text(outcome,
+                                           "Your service in %s was not back %s after the outage.",
+                                           region, text_duration(ns).text),
+                      .advice = outcome_text(outcome,
+                                             "Read service-%s.log. If the service only starts "
+                                             "slowly, wait longer after the outage (--after).",
+                                             region),
+                      .metric = SCENARIO_METRIC_COUNT});
+    }
+}

@@ -1,0 +1,117 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The check `overwrites`: no confirmed write is overwritten by a concurrent one, and no deleted
+ * item comes back. Writes that had not replicated when their Region stopped are the price of an
+ * eventual table, and `rpo` judges them. */
+
+#include "chaos/checker/measure/overwrites.h"
+#include "chaos/checker/checks/checks.h"
+#include "conflict/base/array.h"
+
+#define ADVICE                                                                                     \
+    "Write each item in one Region at a time: use home rules, fence the failback until "           \
+    "replication has caught up, or use a strong table."
+
+struct table_damage {
+    uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */
+};
+
+/* Whether the write's Region stopped serving before the rival, made elsewhere, had ended. */
+static bool was_stranded(const struct evidence *evidence, const struct history_op *write,
+                         const struct history_op *rival)
+{
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *stop = &evidence->faults[i];
+        if (measure_cuts_off_region(stop) && stop->regions >> history_writer(write) & 1 &&
+            !(stop->regions >> history_writer(rival) & 1) && rival->return_ns >= stop->from_ns &&
+            (stop->to_ns == 0 || write->invoke_ns < stop->to_ns))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the item is the same, whichever of the two writes wins. */
+static bool are_alike(const struct history_op *a, const struct history_op *b)
+{
+    if (a->kind == HISTORY_DELETE || b->kind == HISTORY_DELETE)
+        return a->kind == b->kind;
+    return a->action == HISTORY_ACTION_REPLACES && b->action == HISTORY_ACTION_REPLACES &&
+           !a->conditional && !b->conditional && history_is_repeat(a, b);
+}
+
+static bool is_harmless(const struct outcome *outcome, const struct missing_write *write,
+                        uint32_t winner)
+{
+    const struct history_op *ops = outcome->history.ops, *loser = &ops[write->op];
+    const uint32_t version = versions_find(outcome->versions, loser->key, write->version);
+    if (outcome->delays != NULL && outcome->delays[version] != DELAY_NONE)
+        return true;
+    return winner != VERSIONS_NO_OP &&
+           (are_alike(loser, &ops[winner]) || was_stranded(outcome->evidence, loser, &ops[winner]));
+}
+
+/* Whether the deletion found nothing, because the item's last version was stranded. */
+static bool has_missed_stranded(const struct outcome *outcome, const struct history_op *deletion)
+{
+    const struct versions *versions = outcome->versions;
+    const uint32_t last = versions->items[deletion->key].last, maker = versions->at[last].maker;
+    return last != 0 && maker != VERSIONS_NO_OP &&
+           was_stranded(outcome->evidence, &outcome->history.ops[maker], deletion);
+}
+
+static void count_damage(const struct outcome *outcome, struct table_damage *tables)
+{
+    const struct missing_writes *missing = &outcome->missing;
+    const struct history_op *ops = outcome->history.ops;
+    struct overwrite *overwrites cleanup(array_free) = overwrites_new(outcome);
+    for (uint32_t i = 0; i < missing->count; i++) {
+        const struct missing_write *write = &missing->at[i];
+        if (write->reason == MISSING_OVERWRITTEN &&
+            !is_harmless(outcome, write, overwrites[i].winner))
+            tables[ops[write->op].table].overwritten[write->doubtful]++;
+    }
+    for (uint32_t i = 0; i < missing->finding_count; i++) {
+        const struct missing_finding *found = &missing->findings[i];
+        if (found->kind == MISSING_RESURRECTED && !has_missed_stranded(outcome, &ops[found->op]))
+            tables[ops[found->op].table].resurrected[found->doubtful]++;
+    }
+}
+
+static void add_damage(struct check_finding *finding, const char *table, const uint64_t counts[2],
+                       enum scenario_metric metric)
+{
+    const bool doubtful = counts[false] == 0, back = metric == METRIC_RESURRECTED;
+    const uint64_t count = counts[doubtful];
+    if (count == 0 || outcome_has_table_threshold(finding->outcome, metric, table) ||
+        (!back && outcome_has_table_threshold(finding->outcome, METRIC_MISSING, table)))
+        return;
+    const char *text =
+        outcome_text(finding->outcome, "%s%s of table %s %s.", doubtful ? "Perhaps " : "",
+                     text_counted(count, back ? "deleted item" : "confirmed write").text, table,
+                     back         ? "came back"
+                     : count == 1 ? "was overwritten"
+                                  : "were overwritten");
+    check_add(finding, (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count,
+                                              text, ADVICE, .metric = metric});
+}
+
+void check_of_overwrites(struct check_finding *finding)
+{
+    const struct outcome *outcome = finding->outcome;
+    const struct versions *versions = outcome->versions;
+    bool replaced = check_take_thresholds(finding, METRIC_MISSING);
+    replaced |= check_take_thresholds(finding, METRIC_LOST_UPDATES);
+    check_take_thresholds(finding, METRIC_RESURRECTED);
+    check_take_thresholds(finding, METRIC_TORN);
+    check_take_thresholds(finding, METRIC_GRANTED_TWICE);
+    if (!replaced)
+        check_take_gap(finding, METRIC_LOST_UPDATES);
+    if (versions == NULL)
+        return;
+    struct table_damage *tables cleanup(array_free) =
+        xcalloc(versions->name_count + 1, sizeof(*tables));
+    count_damage(outcome, tables);
+    for (uint32_t i = 1; i < versions->name_count; i++) {
+        add_damage(finding, versions->names[i].text, tables[i].overwritten, METRIC_LOST_UPDATES);
+        add_damage(finding, versions->names[i].text, tables[i].resurrected, METRIC_RESURRECTED);
+    }
+}

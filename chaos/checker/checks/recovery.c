@@ -1,0 +1,156 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* The check `recovery`: the users are served again within the RTO, or else before the outage ends,
+ * and still are when the run ends. */
+
+#include "chaos/checker/checks/checks.h"
+#include "chaos/checker/measure/instant.h"
+#include "chaos/checker/measure/untested.h"
+#include "conflict/base/array.h"
+
+static void add(struct check_finding *finding, enum check_result result, const char *name,
+                const char *text, const char *advice)
+{
+    check_add(finding, (struct check_problem){result, name, .text = text, .advice = advice,
+                                              .metric = SCENARIO_METRIC_COUNT});
+}
+
+/* ---- Thresholds ---- */
+
+static bool is_of_recovery(const struct outcome_expect *found)
+{
+    const enum scenario_metric metric = found->expect->metric;
+    return metric == METRIC_SURVIVED
+               ? found->result == THRESHOLD_UNKNOWN
+               : metric == METRIC_FAILED_OVER ||
+                     (scenario_metric_info(metric)->timing && metric != METRIC_BOTH_WROTE);
+}
+
+/* Whether the threshold holds without these names' operations. If not, `ret_worst` gets the name
+ * that is then in the way, or NULL. */
+static bool holds_without(const struct outcome *outcome, const struct scenario_expect *expect,
+                          struct scenario_texts names, const char **ret_worst)
+{
+    struct outcome rest = *outcome;
+    rest.arena = (struct arena){0};
+    rest.operations = (struct operation_figures){.left_out = names};
+    measure_operations(&rest);
+    measure_operations_outages(&rest);
+    const uint8_t worst = rest.operations.figures.most.name;
+    const bool holds =
+        instant_compare(&rest, measure_expect(&rest, expect), expect) == THRESHOLD_HOLDS;
+    *ret_worst =
+        worst < outcome->operations.naming.count ? outcome->operations.naming.names[worst] : NULL;
+    arena_deinit(&rest.arena);
+    return holds;
+}
+
+/* A threshold is about all names. Their waivers cover it if it holds without them, and its subject
+ * is a further name without which it would. */
+static void judge_threshold(struct check_finding *finding, struct outcome_expect *found)
+{
+    const struct outcome *outcome = finding->outcome;
+    const struct scenario_checks *checks = &outcome->scenario->checks;
+    const char *names[WAIVERS_MAX + 1], *worst = NULL, *ignored;
+    const struct waiver *waiver = NULL;
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < checks->waiver_count; i++)
+        if (checks->waivers[i].check == CHECK_RECOVERY && checks->waivers[i].subject != NULL)
+            names[count++] = (waiver = &checks->waivers[i])->subject;
+    struct check_problem problem = {found->result == THRESHOLD_BROKEN ? CHECK_FAILED
+                                                                      : CHECK_UNKNOWN,
+                                    .metric = found->expect->metric, .threshold = found};
+    if (outcome_has_operations(outcome) && outcome->operations.naming.count > 1) {
+        if (holds_without(outcome, found->expect, (struct scenario_texts){names, count}, &worst))
+            problem.waiver = waiver;
+        else if ((names[count] = worst) != NULL &&
+                 holds_without(outcome, found->expect, (struct scenario_texts){names, count + 1},
+                               &ignored))
+            problem.subject = worst;
+    }
+    check_add(finding, problem);
+}
+
+/* ---- Names ---- */
+
+/* Returns the bits of the chosen names that were only ever rejected, and adds a doubt for each. */
+static uint64_t judge_rejected(struct check_finding *finding)
+{
+    struct outcome *outcome = finding->outcome;
+    const struct operation_log *log = &outcome->evidence->operations;
+    uint64_t(*counts)[OPERATION_OUTCOME_COUNT] cleanup(array_free) =
+        xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*counts));
+    uint64_t names = 0;
+    operations_each(row, log)
+        counts[row->name][row->outcome] += row->count;
+    for (uint16_t i = 1; i <= OPERATION_TEXTS_MAX; i++) {
+        if (counts[i][OPERATION_OK] > 0 || counts[i][OPERATION_REJECTED] == 0)
+            continue;
+        const char *name = operation_texts_get(&log->names, i);
+        names |= UINT64_C(1) << outcome->operations.naming.of[i].name;
+        add(finding, CHECK_UNKNOWN, name,
+            outcome_text(outcome, "%s was rejected each time, so it was not tested.", name),
+            "Give that request what it needs to succeed, such as a login or the right path.");
+    }
+    return names;
+}
+
+/* Returns the tightest RTO, or 0. */
+static uint64_t find_rto_ns(const struct outcome *outcome)
+{
+    return measure_failover_threshold_ns(&outcome->scenario->expect);
+}
+
+static void judge_name(struct check_finding *finding, uint8_t name)
+{
+    struct outcome *outcome = finding->outcome;
+    const struct operation_figures *found = &outcome->operations;
+    const char *text = found->naming.names[name];
+    for (uint32_t i = 0; i < found->disturbance_count && found->required; i++) {
+        const struct disturbance *outage = &found->disturbances[i];
+        const uint64_t ns = outage->to_ns - outage->from_ns;
+        if (outage->unserved_names >> name & 1 && ns >= find_rto_ns(outcome))
+            check_add(finding, (struct check_problem){
+                                   CHECK_FAILED, text,
+                                   .text = outcome_text(outcome,
+                                                        "%s had not recovered when the outage "
+                                                        "ended, after %s.",
+                                                        text, text_duration(ns).text),
+                                   .metric = METRIC_FAILOVER});
+    }
+    if (found->figures.names[name].fails_in_the_end)
+        add(finding, CHECK_FAILED, text,
+            outcome_text(outcome, "%s still failed when the run ended.", text),
+            "Make sure that the Region which has come back works before users return to it. If it "
+            "only needs more time, wait longer after the outage (--after).");
+}
+
+/* ---- All ---- */
+
+static void judge_evidence(struct check_finding *finding)
+{
+    struct outcome *outcome = finding->outcome;
+    const struct foreign_table foreign = untested_find_foreign_table(outcome);
+    if (foreign.name != NULL)
+        add(finding, CHECK_UNKNOWN, NULL,
+            outcome_text(outcome,
+                         "During the outage, writes went to table %s in %s. That is a separate "
+                         "table and no replica, so it has none of the failed Region's items.",
+                         foreign.name, outcome->scenario->cluster.region[foreign.other].name),
+            "Make it one global table with a replica in each Region.");
+    if (measure_doubts_operations(outcome) || untested_lacks_sandbox(outcome))
+        check_add(finding, (struct check_problem){CHECK_UNKNOWN, .metric = METRIC_FAILOVER});
+}
+
+void check_of_recovery(struct check_finding *finding)
+{
+    struct outcome *outcome = finding->outcome;
+    for (uint32_t i = 0; i < outcome->expect_count; i++)
+        if (outcome->expects[i].result != THRESHOLD_HOLDS && is_of_recovery(&outcome->expects[i]))
+            judge_threshold(finding, &outcome->expects[i]);
+    const uint64_t rejected = judge_rejected(finding);
+    for (uint8_t name = 0; name < outcome->operations.naming.count; name++)
+        if (!(rejected >> name & 1) ||
+            outcome->operations.figures.names[name].counts[OPERATION_OK] > 0)
+            judge_name(finding, name);
+    judge_evidence(finding);
+}

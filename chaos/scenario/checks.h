@@ -1,0 +1,62 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+#ifndef SCENARIO_CHECKS_H
+#define SCENARIO_CHECKS_H
+
+/* Lists the checks that `expect` can name, and reads the waivers of them. A drill has all checks.
+ * The columns:
+ *
+ *   enumerator, name   check_of_NAME in chaos/checker/checks/NAME.c judges it.
+ *   subjects           what a waiver can narrow it to.
+ *   timing             its failure is only too slow (exit code 4). */
+
+#include "conflict/base/arena.h"
+#include "conflict/base/bytes.h"
+
+#define SCENARIO_CHECK_MAP(X)                                                                      \
+    X(RECOVERY, recovery, SUBJECT_OPERATION, true)                                                 \
+    X(RPO, rpo, SUBJECT_TABLE, false)                                                              \
+    X(OVERWRITES, overwrites, SUBJECT_TABLE, false)                                                \
+    X(DUPLICATES, duplicates, SUBJECT_TABLE | SUBJECT_OPERATION, false)                            \
+    X(DROPS, drops, SUBJECT_OPERATION, false)                                                      \
+    X(TRIGGERS, triggers, SUBJECT_FUNCTION, false)                                                 \
+    X(HOMES, homes, SUBJECT_TABLE, false)                                                          \
+    X(CRASHES, crashes, 0, false)                                                                  \
+    X(USER, check, 0, false)
+
+enum scenario_check {
+#define X(enumerator, ...) CHECK_##enumerator,
+    SCENARIO_CHECK_MAP(X)
+#undef X
+        CHECK_COUNT
+};
+
+enum check_subject { SUBJECT_TABLE = 1, SUBJECT_OPERATION = 2, SUBJECT_FUNCTION = 4 };
+enum { WAIVERS_MAX = 256 };
+
+extern const struct check_info {
+    const char *name;
+    uint8_t subjects; /* enum check_subject */
+    bool timing;
+} scenario_check_infos[CHECK_COUNT];
+
+struct waiver {
+    const char *text;    /* CHECK or CHECK=SUBJECT */
+    const char *subject; /* NULL: the whole check */
+    enum scenario_check check;
+};
+
+struct scenario_checks {
+    uint32_t set; /* bits, by enum scenario_check */
+    struct waiver *waivers;
+    uint32_t waiver_count;
+    double tolerate; /* the share of a name's operations that may fail between two successes */
+};
+
+/* False: `error` says why. The waiver's texts are copied into the arena. */
+bool waiver_read(struct bytes text, struct arena *arena, struct buf *error, struct waiver *ret);
+/* Whether it is a waiver of the whole check, or of this subject, which may be NULL. */
+bool waiver_covers(const struct waiver *waiver, enum scenario_check check, const char *subject);
+/* Returns "table", "table or operation", and so on. The check has subjects. */
+const char *scenario_check_subjects(enum scenario_check check);
+
+#endif

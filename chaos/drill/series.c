@@ -88,6 +88,16 @@ static void on_timer(uv_timer_t *timer)
 
 static void start_jobs(struct series *series);
 
+/* Each run has all tables and functions, but an operation may occur in some outages only. */
+static bool refutes_waiver(struct row_waivers waivers, const struct row *run)
+{
+    for (uint32_t i = 0; i < waivers.count; i++)
+        if (!(scenario_check_infos[waivers.at[i].waiver.check].subjects & SUBJECT_OPERATION) &&
+            row_lacks_subject(run, &waivers.at[i]))
+            return true;
+    return false;
+}
+
 /* Takes a row only if the run's process has ended with the same verdict. */
 static void take_row(struct job *job, int code)
 {
@@ -101,7 +111,8 @@ static void take_row(struct job *job, int code)
         row_init_without_run(&job->row, job->outage, job->log);
     }
     job->finished = true;
-    series->futile |= job == series->jobs && !job->row.began;
+    series->futile |= (job == series->jobs && !job->row.began) ||
+                      refutes_waiver(series->options->waivers, &job->row);
     tell(series, job->name.text, comparison_result_text(&job->row));
 }
 
@@ -244,7 +255,7 @@ static enum outcome_exit report(const struct series *series, const char *commit)
         &comparison,
         &(struct comparison_plan){options->scenario, options->thresholds, commit, options->repeat});
     comparison_conclude(&comparison, series->interrupted || series->error->len > 0,
-                        options->warning);
+                        options->untested, options->waivers);
     bool written = comparison_publish(&comparison, &options->publish);
     for (size_t i = 0; i < array_len(files); i++) {
         char *path cleanup(text_release) = text_new("%s/%s", options->directory, files[i].name);

@@ -23,7 +23,8 @@ struct series_options {
     json_t *settings; /* the drill's options as texts, with `lose`, `for` and perhaps `tables` */
     const char *thresholds; /* as options, for people */
     uint64_t run_ns;        /* about how long one run takes */
-    const char *warning;    /* for the summary; may be NULL */
+    const char *untested;   /* a sentence for the summary; may be NULL */
+    struct row_waivers waivers;
     const char *directory;
     struct publish publish;
     bool quiet, json;

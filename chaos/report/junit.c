@@ -68,3 +68,13 @@ void junit_finish(struct junit *junit, struct buf *to)
     buf_deinit(&junit->properties);
     buf_deinit(&junit->cases);
 }
+
+enum junit_result junit_result_of(enum outcome_exit exit)
+{
+    static const enum junit_result results[] = {[OUTCOME_PASS] = JUNIT_PASSED,
+                                                [OUTCOME_WRONG] = JUNIT_FAILURE,
+                                                [OUTCOME_HARNESS] = JUNIT_ERROR,
+                                                [OUTCOME_UNKNOWN] = JUNIT_SKIPPED,
+                                                [OUTCOME_SLOW] = JUNIT_FAILURE};
+    return results[exit];
+}

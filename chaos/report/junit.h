@@ -5,7 +5,7 @@
 /* Writes a JUnit file of one suite, for runs and for campaigns. The file is valid by junit-10.xsd
  * of Jenkins' xUnit plugin, which skips any other file. */
 
-#include "conflict/base/bytes.h"
+#include "chaos/checker/measure/outcome.h"
 
 enum junit_result { JUNIT_PASSED, JUNIT_FAILURE, JUNIT_ERROR, JUNIT_SKIPPED, JUNIT_RESULT_COUNT };
 
@@ -27,6 +27,7 @@ struct junit {
     uint32_t counts[JUNIT_RESULT_COUNT];
 };
 
+enum junit_result junit_result_of(enum outcome_exit exit);
 void junit_add_property(struct junit *junit, const char *name, const char *value);
 void junit_add_case(struct junit *junit, struct junit_case one);
 /* Writes the file, and frees what was added. */

@@ -21,7 +21,8 @@ enum note_code {
 };
 
 /* A WARNING is a figure that the verdict repeats, as it does remarks and doubts. A CAVEAT is a
- * warning that a pass shows less than it seems to. It keeps the exit code, but no pass is green. */
+ * warning that a pass shows less than it seems to. It keeps the exit code, but only the pass
+ * of a scenario with checks is then green. */
 enum note_kind {
     NOTE_KIND_HEADLINE,
     NOTE_KIND_REMARK,
@@ -36,17 +37,17 @@ enum note_kind {
     NOTE_KIND_PHRASE
 };
 
-/* What the summary of a drill does with a note of one of its runs. A caveat is always a warning. */
+/* What the summary of a drill does with a note of one of its runs. */
 enum note_use {
-    NOTE_USE_HIDE,    /* only the run's own report has it */
-    NOTE_USE_REMARK,  /* it is shown, and leaves the row's result alone */
-    NOTE_USE_WARN,    /* it is shown, and a pass gets a warning */
-    NOTE_USE_ASSUMED, /* it stands under what was tested */
-    NOTE_USE_SETUP,   /* it stands above the table, as a mistake of the set-up */
-    NOTE_USE_CLUE,    /* likewise if the set-up has failed, and else it is a remark */
-    NOTE_USE_FATAL,   /* it is the row's only reason, because it explains all that follows */
-    NOTE_USE_REASON,  /* it is shown if it says why the row did not pass */
-    NOTE_USE_SEEN     /* it is shown if the failover was too slow, and no cause is known */
+    NOTE_USE_HIDE,     /* only the run's own report has it */
+    NOTE_USE_REMARK,   /* it is shown, and leaves the row's result alone */
+    NOTE_USE_UNTESTED, /* it stands under what was not tested */
+    NOTE_USE_ASSUMED,  /* it stands under what was tested */
+    NOTE_USE_SETUP,    /* it stands above the table, as a mistake of the set-up */
+    NOTE_USE_CLUE,     /* likewise if the set-up has failed, and else it is a remark */
+    NOTE_USE_FATAL,    /* it is the row's only reason, because it explains all that follows */
+    NOTE_USE_REASON,   /* it is shown if it says why the row did not pass */
+    NOTE_USE_SEEN      /* it is shown if the failover was too slow, and no cause is known */
 };
 
 extern const struct note_row {

@@ -58,16 +58,16 @@ NOTE(MORE_TABLES, REMARK, REMARK, "",
 NOTE(FORCED_OUT, REMARK, REMARK, "", "Table {table} in {regions}< comes from a replica "
      "that{-regrown}> was removed from its global table after 20 hours without replication<, and "
      "lacks at least {count} write[|s] from {others}>.")
-NOTE(RESURRECTED, REMARK, WARN, "", "{count} deleted item[|s] reappeared: [the|each] delete ran in "
+NOTE(RESURRECTED, REMARK, HIDE, "", "{count} deleted item[|s] reappeared: [the|each] delete ran in "
      "a Region to which the item had not replicated yet.")
-NOTE(TORN, REMARK, WARN, "", "{count} transaction[ was|s were] torn: some of [its|their] writes "
+NOTE(TORN, REMARK, HIDE, "", "{count} transaction[ was|s were] torn: some of [its|their] writes "
      "were kept, and others were lost or overwritten.")
-NOTE(GRANTED_TWICE, REMARK, WARN, "",
+NOTE(GRANTED_TWICE, REMARK, HIDE, "",
      "{-count}<Two Regions each accepted a conditional update of the same item, so one update was "
      "lost despite its condition. That happened to {count} item[|s].{-certain}><Two Regions may "
      "each have accepted a conditional update of the same item. If so, one update was lost despite "
      "its condition. That may have happened to {possible} item[|s].>")
-NOTE(OPERATIONS_DROPPED, REMARK, REASON, "",
+NOTE(OPERATIONS_DROPPED, REMARK, HIDE, "",
      "{count} operation[|s] returned a success to the user, but stored nothing.",
      "Return an error when a write fails, or retry the write until it succeeds.")
 NOTE(OPERATIONS_LOST, REMARK, HIDE, "",
@@ -121,21 +121,21 @@ NOTE(STOOD_STILL, WARNING, REMARK, "Failover",
      "Tidemark itself froze for at least {duration}, so the failover time may be too high.",
      "Run the test again, on a machine that is neither suspended nor overloaded.")
 NOTE(REGION_UNUSED, FIGURE, HIDE, "Failover", "The program sent no request to {regions}.")
-NOTE(REFUSAL_UNTESTED, CAVEAT, WARN, "Untested",
+NOTE(REFUSAL_UNTESTED, CAVEAT, UNTESTED, "Untested",
      "{region} refused new connections, but the writes to one table neither failed nor went to "
      "another Region. The program may have kept using an open connection.",
      "Add `how=cut` to the fault, which closes open connections too, or let the fault last longer.")
-NOTE(STOP_UNTRIED, CAVEAT, WARN, "Untested",
+NOTE(STOP_UNTRIED, CAVEAT, UNTESTED, "Untested",
      "The program sent no request during the fault {verb}< in {regions}>, so that fault was not "
      "tested.", "Keep the program sending requests during the fault, or let the fault last longer.")
-NOTE(FAILOVER_TO_NO_REPLICA, CAVEAT, WARN, "Untested", "During the outage of {region}, writes went "
+NOTE(FAILOVER_TO_NO_REPLICA, CAVEAT, HIDE, "Untested", "During the outage of {region}, writes went "
      "to table {table} in {other}. That is a separate table and not a replica, so it has none of "
      "the failed Region's items.", "Make it one global table with a replica in each Region.")
-NOTE(FAILBACK_UNSEEN, CAVEAT, WARN, "Untested", "After {home} was back, no write to table {table} "
+NOTE(FAILBACK_UNSEEN, CAVEAT, UNTESTED, "Untested", "After {home} was back, no write to table {table} "
      "went there again, so the failback was not tested.", "Keep writing after the Region is back, "
      "for longer than the grace period (`settle`) of your home Region rules. To fail the run "
      "without a failback, add `--routed`.")
-NOTE(NO_FAILOVER_UNUSED, CAVEAT, WARN, "Untested",
+NOTE(NO_FAILOVER_UNUSED, CAVEAT, UNTESTED, "Untested",
      "--no-failover says that table {table} need not fail over, but the program never wrote to it.",
      "Check the table's name.")
 NOTE(NO_LEADER, FIGURE, SEEN, "No leader",
@@ -207,11 +207,11 @@ NOTE(SANDBOX_UNUSED, WARNING, CLUE, "Sandbox",
      "No call of your service or program reached DynamoDB. They ran in the sandbox, where AWS's "
      "own host names lead to the cluster, and AWS_ENDPOINT_URL_DYNAMODB is not set.",
      "Give your SDK no endpoint there. " SANDBOX_OPT_OUT ".")
-NOTE(NO_LOOKUP_FAILED, CAVEAT, WARN, "Untested",
+NOTE(NO_LOOKUP_FAILED, CAVEAT, UNTESTED, "Untested",
      "No DNS lookup failed during the DNS outage of {regions}. The program may have cached the "
      "address, as a JVM does for 30 s, or may have its own endpoint setting.",
      "Let the fault last longer, or lower the JVM's `networkaddress.cache.ttl`.")
-NOTE(DNS_WITHOUT_SANDBOX, CAVEAT, WARN, "Untested",
+NOTE(DNS_WITHOUT_SANDBOX, CAVEAT, UNTESTED, "Untested",
      "Without the sandbox, the DNS outage of {regions} could only refuse connections, so no DNS "
      "error was tested.", "Turn the sandbox on, so that lookups fail too.")
 NOTE(OUTSIDE_SANDBOX, WARNING, REMARK, "Sandbox", "Your service in {regions} runs outside the "
@@ -219,7 +219,7 @@ NOTE(OUTSIDE_SANDBOX, WARNING, REMARK, "Sandbox", "Your service in {regions} run
      "Give `--service` the command that starts your service, and not a URL.")
 NOTE(CROSS_REGION_CALLS, FIGURE, HIDE, "Sandbox", "{count} call[|s] in all went from the service "
      "in {from} to DynamoDB in {to}.< The link failed or held {cut} of them.>")
-NOTE(ONE_REGION_CALLED, CAVEAT, WARN, "Sandbox",
+NOTE(ONE_REGION_CALLED, CAVEAT, UNTESTED, "Sandbox",
      "Your service ran in {instances}, but called DynamoDB only in {region}.",
      "Unless that is intended, make the service use the Region in AWS_REGION.")
 NOTE(AWS_SERVICE, FIGURE, HIDE, "AWS", "{event}")
@@ -258,19 +258,19 @@ NOTE(TABLE_NOT_IN_REGION, WARNING, SETUP, "Set-up",
 NOTE(TABLE_UNUSED, WARNING, SETUP, "Set-up", "No request used the table {table}, which you gave to "
      "--only-table or --judge.< Existing tables: {tables}.>", "Check the table's name.")
 NOTE(TABLES_NOTE, WARNING, SETUP, "Set-up", "{note}")
-NOTE(FEW_OPERATIONS, CAVEAT, WARN, "Operations",
+NOTE(FEW_OPERATIONS, CAVEAT, UNTESTED, "Operations",
      "Only {count} operation[|s] ran during an outage, which is too few to be sure of a recovery.",
      "Raise the load to at least 100 operations in each outage.")
-NOTE(OPERATIONS_CONTRADICTED, CAVEAT, WARN, "Operations", "Your program reported success for "
+NOTE(OPERATIONS_CONTRADICTED, CAVEAT, HIDE, "Operations", "Your program reported success for "
      "operations in which {count} write[|s] failed, and [was|were] not successfully retried before "
      "the operation ended.", "Report an operation as failed when its write fails.")
-NOTE(WRITES_DID_NOT_MOVE, CAVEAT, WARN, "Operations", "Operations reported success while {region} "
+NOTE(WRITES_DID_NOT_MOVE, CAVEAT, HIDE, "Operations", "Operations reported success while {region} "
      "was down, but no other Region got a write to table {table}. They may have stored nothing.",
      "Make each operation wait for its write, and fail when the write fails.")
-NOTE(FOREIGN_FAILURES, CAVEAT, WARN, "Users", "{count} call[|s] to DynamoDB in {regions} failed "
+NOTE(FOREIGN_FAILURES, CAVEAT, REMARK, "Users", "{count} call[|s] to DynamoDB in {regions} failed "
      "while your service there was down. So your service in another Region depends on that Region.",
      "Make the service use only its own Region. Ignore this if those calls are health probes.")
-NOTE(LOSSES_UNTESTED, CAVEAT, WARN, "Untested",
+NOTE(LOSSES_UNTESTED, CAVEAT, UNTESTED, "Untested",
      "{-reads}The program made no writes, so the run could not test for data loss.")
 
 /* ---- The users of a service ---- */
@@ -301,7 +301,7 @@ NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
      "{requests} request[ was|s were] answered, none with a 5xx.")
 NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx status. Tidemark "
      "counts those neither as errors nor as successes.")
-NOTE(ERRORS_HIDDEN, CAVEAT, WARN, "Users",
+NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
      "{count} DynamoDB request[|s] failed in {region}, and no retry succeeded. But the users got "
      "no 5xx, so the service may be hiding errors.", "Return a 5xx when such a request fails.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
@@ -317,7 +317,7 @@ NOTE(CHECKS_FAILED, FIGURE, HIDE, "Routing",
 NOTE(ROUTE_OFF, FIGURE, HIDE, "Routing", "{region} was switched off: {effect}.")
 NOTE(FALSE_GREEN, WARNING, HIDE, "Health", "{percent} % of the DynamoDB requests in {region} "
      "failed, but its health check kept passing for {duration}.")
-NOTE(INSTANCE_NOT_BACK, CAVEAT, WARN, "Service",
+NOTE(INSTANCE_NOT_BACK, CAVEAT, HIDE, "Service",
      "Your service in {region} was still starting {duration} after the outage had ended.",
      "Read service-{region}.log, or wait longer after the outage (--after).")
 NOTE(SERVICE_CRASHED, WARNING, REMARK, "Service",
@@ -336,11 +336,11 @@ NOTE(ACCOUNTING_PARTIAL, FIGURE, HIDE, "Writes",
      "There may be more writes, which the journal lacks.")
 NOTE(AT_RISK, FIGURE, HIDE, "At risk",
      "Before any Region or link stopped, up to {count} write[|s] waited up to {age} to replicate.")
-NOTE(RPO_BELOW_PEAK, CAVEAT, WARN, "At risk", "An outage at the worst moment would have broken "
+NOTE(RPO_BELOW_PEAK, CAVEAT, HIDE, "At risk", "An outage at the worst moment would have broken "
      "your threshold on {measurement}< for table {table}>: it would have been {peak}.",
      "To fail the run for that, use `--at-risk`. A scenario has `at_risk_count` and "
      "`at_risk_seconds`.")
-NOTE(LAG_UNREACHED, CAVEAT, WARN, "At risk",
+NOTE(LAG_UNREACHED, CAVEAT, HIDE, "At risk",
      "With the lag that you set, a write can stay unreplicated for {duration}, which is over your "
      "threshold on {measurement}. The run was too short to show that.",
      "Let the program write for over {duration} before the outage (--before).")
@@ -353,7 +353,7 @@ NOTE(ITEMS_NOW, FIGURE, HIDE, "Lost", "{-count}Of these items,< {gone} [is|are] 
 NOTE(STRANDED_ITEMS, FIGURE, HIDE, "Stranded", ITEMS)
 NOTE(HELD_BY, FIGURE, HIDE, "Stranded",
      "only in< one or more of{-some}> {holders}< or a witness{-or_witness}>")
-NOTE(LOSS_CUT_OFF, CAVEAT, WARN, "Not counted", "Older writes to table {table}, from before the "
+NOTE(LOSS_CUT_OFF, CAVEAT, HIDE, "Not counted", "Older writes to table {table}, from before the "
      "time that this report covers, may be lost too.")
 NOTE(IN_FORCED_OUT, FIGURE, HIDE, "Lost",
      "The replica that was removed from its global table may still have the missing items.")
@@ -368,7 +368,7 @@ NOTE(MORE_ITEMS, FIGURE, HIDE, "", "and {count} write[|s] in {tables} more table
 NOTE(FULL_LIST, FIGURE, HIDE, "", "`tidemark rpo` lists more.")
 NOTE(UNEXPLAINED, WARNING, REMARK, "Missing",
      "{count} write[ is|s are] missing for no known reason.", "Report this as a bug of Tidemark.")
-NOTE(SELF_REFUSED, CAVEAT, WARN, "Missing", "{count} write[ was|s were] applied but returned an "
+NOTE(SELF_REFUSED, CAVEAT, REMARK, "Missing", "{count} write[ was|s were] applied but returned an "
      "error, and [was|were] later lost or overwritten. The retry got ConditionalCheckFailed, which "
      "your program may read as 'already stored'. Example: {item}.")
 NOTE(RESURRECTED_ITEM, FIGURE, HIDE, "Came back",
@@ -377,11 +377,11 @@ NOTE(TORN_ITEMS, FIGURE, HIDE, "Torn",
      "A transaction kept its write to {kept}, but not its write to {missing}.")
 NOTE(GRANTED_ITEM, FIGURE, HIDE, "Twice",
      "{item}: conflicting writes passed their conditions in {regions}.")
-NOTE(OPERATIONS_UNSTORED, CAVEAT, WARN, "Affected", "{count} successful operation[|s] seem[s|] to "
+NOTE(OPERATIONS_UNSTORED, CAVEAT, HIDE, "Affected", "{count} successful operation[|s] seem[s|] to "
      "have written less than was usual before the outage, so data may be missing.",
      "Look for a write error that your code ignores. If a background worker does the writing, make "
      "the run longer (--after).")
-NOTE(OPERATIONS_DUPLICATED, CAVEAT, WARN, "Affected", "{count} operation[|s] wrote more items than "
+NOTE(OPERATIONS_DUPLICATED, CAVEAT, HIDE, "Affected", "{count} operation[|s] wrote more items than "
      "was usual before the outage, so a retry may have made a duplicate.",
      "Retry with the same key, because a write that got an error may have taken effect.")
 NOTE(AFFECTED_OPERATION, FIGURE, HIDE, "Affected",
@@ -389,18 +389,18 @@ NOTE(AFFECTED_OPERATION, FIGURE, HIDE, "Affected",
 NOTE(MORE_AFFECTED, FIGURE, HIDE, "Affected", "and {count} more in {file}")
 NOTE(WRITES_UNOWNED, FIGURE, REMARK, "Affected", "{count} lost or overwritten write[|s] cannot be "
      "matched to a user's request, because [it does|they do] not contain the request's id.")
-NOTE(IDS_CUT, CAVEAT, WARN, "Affected", "A write contained the ids of more than {limit} "
+NOTE(IDS_CUT, CAVEAT, HIDE, "Affected", "A write contained the ids of more than {limit} "
      "operations, so the list of affected operations may be incomplete.")
 NOTE(OPERATIONS_CHECKED, FIGURE, HIDE, "Operations", "Tidemark verified for {count} of {total} "
      "successful operations that they had stored their writes.")
-NOTE(OPERATIONS_UNCHECKED, FIGURE, REMARK, "Operations",
+NOTE(OPERATIONS_UNCHECKED, FIGURE, UNTESTED, "Operations",
      "Tidemark could not check that successful operations stored their data. For that, store each "
      "operation's id in an item, and run five of each kind before the outage.")
-NOTE(DEPARTED, CAVEAT, WARN, "Split",
+NOTE(DEPARTED, CAVEAT, REMARK, "Split",
      "Table {table} in {regions}< comes from a replica that{-regrown}> is no longer part of its "
      "global table<, and lacks at least {count} write[|s] from {others}>.")
 NOTE(MORE_DEPARTED, FIGURE, HIDE, "Split", "{count} more replica[|s] left too.")
-NOTE(LOSS_BEFORE_WRITE, CAVEAT, WARN, "Untested", "Nothing had been written in {regions} before "
+NOTE(LOSS_BEFORE_WRITE, CAVEAT, UNTESTED, "Untested", "Nothing had been written in {regions} before "
      "[its|their] data was wiped, so the run could not test for data loss.",
      "Write before the fault. A scenario can wait with `until: {writes: 10}`, and a script with "
      "`tidemark wait writes`.")
@@ -830,23 +830,27 @@ NOTE(LIMIT_BROKEN, LIMIT, HIDE, "", "BROKEN: {figure}")
 NOTE(LIMIT_UNKNOWN, LIMIT, HIDE, "", "UNKNOWN<: {figure}>")
 NOTE(PASSED, VERDICT, HIDE, "",
      "all consistency checks passed<, and {count} threshold[ was|s were] met>")
+NOTE(CHECKS_PASSED, VERDICT, HIDE, "", "{count} check[|s] passed")
+NOTE(PROBLEM, VERDICT, HIDE, "", "{check} failed: {finding}<{-subject}><{-count}>")
+NOTE(PROBLEM_UNKNOWN, VERDICT, HIDE, "", "{check} is unknown: {finding}<{-subject}><{-count}>")
+NOTE(WAIVED, VERDICT, HIDE, "", "the waiver {waiver} covers this: {finding}")
 NOTE(WARNED, VERDICT, HIDE, "", "<thresholds met{-count}><no threshold was set{-none}>")
-NOTE(UNLIMITED, VERDICT, WARN, "",
+NOTE(UNLIMITED, VERDICT, HIDE, "",
      "{-count}<{lost} write[ was|s were] lost>< and {-both}><{overwritten} write[ was|s were] "
      "overwritten>", "To fail the run on any lost or overwritten write, add {limit}.")
 NOTE(UNLIMITED_TORN, VERDICT, HIDE, "", "{count} transaction[ was|s were] torn")
 NOTE(UNLIMITED_RESURRECTED, VERDICT, HIDE, "", "{count} deleted item[|s] came back")
 NOTE(UNLIMITED_GRANTED, VERDICT, HIDE, "",
      "two Regions accepted conflicting conditional writes to {count} item[|s]")
-NOTE(UNLIMITED_REPEATED, VERDICT, WARN, "",
+NOTE(UNLIMITED_REPEATED, VERDICT, HIDE, "",
      "{count} write[ was|s were] applied twice because of a retry")
-NOTE(UNLIMITED_STRAYS, VERDICT, WARN, "",
+NOTE(UNLIMITED_STRAYS, VERDICT, HIDE, "",
      "{count} write[|s] went to a Region other than the item's home")
-NOTE(UNLIMITED_HANDLED_TWICE, VERDICT, WARN, "",
+NOTE(UNLIMITED_HANDLED_TWICE, VERDICT, HIDE, "",
      "a Lambda function handled {count} stream record[|s] twice")
-NOTE(UNLIMITED_HANDLED_LOST, VERDICT, WARN, "",
+NOTE(UNLIMITED_HANDLED_LOST, VERDICT, HIDE, "",
      "a Lambda function handled {count} write[|s] that [was|were] later lost")
-NOTE(REPLICA_LEFT, VERDICT, WARN, "",
+NOTE(REPLICA_LEFT, VERDICT, HIDE, "",
      "{-forced}a replica was removed from its global table after 20 hours without replication")
 NOTE(CAVEATS, VERDICT, HIDE, "", "see {count} warning[|s] under {labels}")
 NOTE(OPERATIONS_IN_DOUBT, VERDICT, HIDE, "", "the operations do not show a recovery")
@@ -865,7 +869,7 @@ NOTE(LIMITS_UNKNOWN, VERDICT, HIDE, "", "{count} threshold[|s] cannot be judged"
 NOTE(CHECK_FAILED, VERDICT, REASON, "", "{check}: {finding}")
 NOTE(CHECK_UNKNOWN, VERDICT, REASON, "", "{check}: {finding}", "<Raise `budgets.checker_seconds`, "
      "or use more keys.{-search}><See the consistency checks in report.html.{-other}>")
-NOTE(INCOMPLETE, VERDICT, WARN, "", "the exact number of missing writes is not known")
+NOTE(INCOMPLETE, VERDICT, HIDE, "", "the exact number of missing writes is not known")
 NOTE(STALL_DECIDED, VERDICT, FATAL, "",
      "Tidemark itself froze for at least {duration}, which may be why a measured time exceeded "
      "your objective", "Run it again with a lower --jobs, or on a machine that is less busy.")
@@ -943,9 +947,11 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
        "<; {stranded} write[ is|s are] {held_by}>")
 #undef PHRASE
 
-/* ---- Warnings that only a drill's summary has ---- */
+/* ---- What only a drill's summary lists as not tested ---- */
 
-NOTE(CONNECTS_UNTESTED, PHRASE, WARN, "",
+NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "No operation had an id, so dropped and doubled items "
+     "were not looked for.", "Put `{id}` into a request, and store it in the items.")
+NOTE(CONNECTS_UNTESTED, PHRASE, UNTESTED, "",
      "Connection errors were not tested: the program used Tidemark's single endpoint for all "
      "Regions, which stays up in an outage.",
      "Keep the sandbox on, and set no endpoint in your code.")

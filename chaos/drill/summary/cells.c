@@ -13,11 +13,6 @@ struct phrase comparison_range_text(enum scenario_metric metric, struct range ra
                        facts_text(metric, range.most).text);
 }
 
-const char *comparison_conclusion(enum outcome_exit exit, bool warned)
-{
-    return exit == OUTCOME_PASS && warned ? "warning" : facts_exit(exit);
-}
-
 const char *comparison_result_text(const struct row *row)
 {
     static const char *const words[] = {[OUTCOME_PASS] = "passed",
@@ -27,7 +22,15 @@ const char *comparison_result_text(const struct row *row)
                                         [OUTCOME_SLOW] = "TOO SLOW"};
     if (row->folder == NULL && row->exit == OUTCOME_UNKNOWN)
         return "not run";
-    return row->exit == OUTCOME_PASS && row->warned ? "passed, warning" : words[row->exit];
+    return words[row->exit];
+}
+
+enum check_result comparison_check_result(const struct row *row, enum scenario_check check)
+{
+    enum check_result result = CHECK_PASSED;
+    rows_each(run, row_runs(row))
+        result = run->checks[check].result > result ? run->checks[check].result : result;
+    return result;
 }
 
 bool comparison_marks_lost(const struct row *row)
@@ -111,7 +114,7 @@ static void print_check(const struct row *row, struct buf *to)
 {
     static const char *const words[] = {
         [VERDICT_OK] = "passed", [VERDICT_UNKNOWN] = "no result", [VERDICT_WRONG] = "failed"};
-    if (has_figures(row) && row->has_check)
+    if (row->outage == NULL && row->has_check)
         buf_append_text(to, words[row->check]);
 }
 
@@ -142,6 +145,21 @@ static void print_result(const struct row *row, struct buf *to)
         buf_append_text(to, comparison_result_text(row));
 }
 
+static void print_checks(const struct row *row, struct buf *to)
+{
+    for (enum check_result result = CHECK_FAILED; result > CHECK_PASSED; result--) {
+        uint32_t count = 0;
+        for (enum scenario_check check = 0; check < CHECK_COUNT; check++) {
+            if (row->checks[check].problems == NULL ||
+                comparison_check_result(row, check) != result)
+                continue;
+            if (count++ == 0)
+                buf_printf(to, "%s%s:", to->len > 0 ? "; " : "", row_check_results[result]);
+            buf_printf(to, "%s %s", count > 1 ? "," : "", scenario_check_infos[check].name);
+        }
+    }
+}
+
 /* ---- Columns ---- */
 
 static const struct comparison_column columns[] = {
@@ -152,11 +170,12 @@ static const struct comparison_column columns[] = {
     {"lost", "Lost or stranded (RPO)", .print = print_lost},
     {"overwritten", "Overwritten", .print = print_overwritten},
     {"dropped", "Dropped", .print = print_dropped},
-    {"check", "Check", .print = print_check},
+    {"check", "Your check", .print = print_check},
     {"write_p50", "Write p50", .print = print_p50},
     {"write_p99", "p99", .print = print_p99},
     {"runs", "Runs passed", .print = print_runs},
     {"result", "Result", print_result, .is_result = true},
+    {"checks", "Checks", .print = print_checks},
     {0}};
 
 const char *comparison_cell(const struct row *row, const struct comparison_column *column,

@@ -16,6 +16,12 @@ struct rows {
     uint32_t count;
 };
 
+/* Returns all runs of a row: with --repeat several, and else the row itself. */
+static inline struct rows row_runs(const struct row *row)
+{
+    return row->run_count > 0 ? (struct rows){row->runs, row->run_count} : (struct rows){row, 1};
+}
+
 #define rows_each(each, all)                                                                       \
     for (const struct row *each = (all).at; each != NULL && each < (all).at + (all).count; each++)
 
@@ -35,6 +41,7 @@ struct finding {
     enum outcome_exit exit; /* the gravest of all its rows */
     json_t *outages;        /* their names */
     const char *names, *text;
+    const char *accept;    /* the line that would waive it; may be NULL */
     json_t *logs, *output; /* as a row's; may be NULL */
 };
 
@@ -48,10 +55,10 @@ struct comparison {
 
     const char *verdict;
     enum outcome_exit exit;
-    bool warned;
+    json_t *waivers, *untested; /* lines */
     struct phrase date;
     json_t *settings; /* borrowed */
-    json_t *setup;    /* borrowed from a row; may be NULL */
+    json_t *setup;    /* texts; may be NULL */
     struct objective objectives[OBJECTIVE_COUNT];
     struct finding *findings;
     uint32_t objective_count, finding_count, finding_cap;
@@ -74,11 +81,21 @@ void compared_deinit(struct compared *compared);
 /* Reads the summary in a drill's folder. NULL: `error` says why. */
 json_t *compare_read_summary(const char *folder, struct buf *error);
 
-/* ---- verdict.c, and its parts in objectives.c and findings.c ---- */
+/* ---- verdict.c, and its parts in objectives.c, findings.c and waivers.c ---- */
 
-/* Gives a drill's comparison its verdict, objectives, findings and remarks. `warning` is of the
- * whole drill, or NULL. */
-void comparison_conclude(struct comparison *comparison, bool interrupted, const char *warning);
+/* Gives a drill's comparison its verdict, and all that stands below its table. `untested` is a
+ * sentence about the whole drill, or NULL. */
+void comparison_conclude(struct comparison *comparison, bool interrupted, const char *untested,
+                         struct row_waivers waivers);
+/* Returns the object under this key, which it adds if needed. */
+json_t *comparison_object_under(json_t *object, const char *key);
+/* False: a waiver is refused, and `setup` says why. */
+bool comparison_add_waivers(struct comparison *comparison, struct row_waivers waivers);
+/* Whether the waiver applies to the run, and the run has not seen its subject. */
+bool row_lacks_subject(const struct row *run, const struct row_waiver *waiver);
+/* Returns the narrowest line that waives the problem's check wherever the problem is; or NULL. */
+const char *comparison_waiver_line(struct comparison *comparison,
+                                   const struct row_problem *problem);
 void comparison_add_objectives(struct comparison *comparison);
 void comparison_add_findings(struct comparison *comparison);
 
@@ -115,8 +132,8 @@ const char *comparison_cell(const struct row *row, const struct comparison_colum
 /* "3.0 s", "1 to 2", "at least 5" */
 struct phrase comparison_range_text(enum scenario_metric metric, struct range range);
 const char *comparison_result_text(const struct row *row);
-/* As facts_exit, but a pass may be "warning". */
-const char *comparison_conclusion(enum outcome_exit exit, bool warned);
+/* Returns the check's gravest result in the row's runs. */
+enum check_result comparison_check_result(const struct row *row, enum scenario_check check);
 /* Whether the row's lost writes get a mark, because --rpo does not judge them. */
 bool comparison_marks_lost(const struct row *row);
 

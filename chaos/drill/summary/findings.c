@@ -15,7 +15,8 @@ static struct finding *find_or_add(struct comparison *comparison, const struct r
                                    const struct row_problem *problem)
 {
     for (uint32_t i = 0; i < comparison->finding_count; i++)
-        if (strcmp(comparison->findings[i].problem->key, problem->key) == 0)
+        if (comparison->findings[i].problem->check == problem->check &&
+            strcmp(comparison->findings[i].problem->key, problem->key) == 0)
             return &comparison->findings[i];
     struct finding *finding =
         array_add(comparison->findings, comparison->finding_count, comparison->finding_cap);
@@ -84,6 +85,7 @@ static void write_texts(struct comparison *comparison, struct finding *finding)
     buf_append_text(&text, finding->problem->text);
     if (json_array_size(finding->outages) > 1 && !is_told_alike(comparison->rows, finding->problem))
         buf_printf(&text, " (These figures are from the outage %s.)", finding->row->name);
+    finding->accept = comparison_waiver_line(comparison, finding->problem);
     finding->names = bytes_copy_text(&comparison->arena, buf_view(&names));
     finding->text = bytes_copy_text(&comparison->arena, buf_view(&text));
 }

@@ -17,26 +17,34 @@ static double size_of(struct range range)
     return isfinite(range.most) ? range.most : range.least;
 }
 
-static void keep_worse(struct range *worst, struct range range)
-{
-    if (range.measured && (!worst->measured || size_of(range) > size_of(*worst)))
-        *worst = range;
-}
-
 struct worst {
-    struct range time, count;
+    const struct row_objective *run;     /* whose figures are shown; NULL: none has any */
+    const struct row_objective *longest; /* the one with the greatest lower bound */
     uint64_t lag_ns, stayed_ns;
     bool open; /* some run has no upper bound */
 };
+
+/* A run that has missed the objective comes first, because it may have done so by its count. */
+static void keep_worse(struct worst *worst, const struct row_objective *own)
+{
+    const struct row_objective *kept = worst->run;
+    if (!own->time.measured && !own->count.measured)
+        return;
+    const bool missed = own->result == OBJECTIVE_MISSED;
+    if (kept == NULL ||
+        (missed != (kept->result == OBJECTIVE_MISSED) ? missed
+                                                      : size_of(own->time) > size_of(kept->time)))
+        worst->run = own;
+    if (worst->longest == NULL || own->time.least > worst->longest->time.least)
+        worst->longest = own;
+}
 
 /* Returns the gravest result of the row's runs, as the worst run may be so for another reason. */
 static enum objective_result read_row(enum objective_kind kind, const struct row *row,
                                       struct objective *objective, struct worst *worst)
 {
-    const struct rows runs = {row->run_count > 0 ? row->runs : row,
-                              row->run_count > 0 ? row->run_count : 1};
     enum objective_result result = OBJECTIVE_MET;
-    rows_each(run, runs) {
+    rows_each(run, row_runs(row)) {
         const struct row_objective *own = &run->objectives[kind];
         const enum objective_result found =
             own->result != OBJECTIVE_UNSET && run->began ? own->result : OBJECTIVE_UNKNOWN;
@@ -44,8 +52,7 @@ static enum objective_result read_row(enum objective_kind kind, const struct row
         objective->threshold = own->threshold != NULL ? own->threshold : objective->threshold;
         if (!run->began || run->exit == OUTCOME_HARNESS)
             continue;
-        keep_worse(&worst->time, own->time);
-        keep_worse(&worst->count, own->count);
+        keep_worse(worst, own);
         numbers_raise(&worst->lag_ns, run->lag_ns);
         worst->open |= isinf(own->time.most);
         if (run->failover_kind == ROW_STAYED && own->result != OBJECTIVE_MET)
@@ -74,24 +81,26 @@ static void append_result(const struct objective *objective, uint32_t row_count,
 
 static void append_worst_time(struct worst worst, struct buf *to)
 {
-    if (worst.open)
-        worst.time = range_between(worst.time.least, INFINITY, RANGE_PARTLY_MEASURED);
-    if (worst.stayed_ns > 0)
+    /* Without an upper bound for all runs, only their lower bounds can be compared. */
+    const struct row_objective *shown = worst.open ? worst.longest : worst.run;
+    if (worst.stayed_ns > 0 &&
+        (shown == NULL || (double)worst.stayed_ns >= shown->time.least - 1e9))
         buf_printf(to, " (worst: no recovery within %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text);
-    else if (size_of(worst.time) > 0)
-        buf_printf(to, " (worst: %s)", comparison_range_text(METRIC_FAILOVER, worst.time).text);
+    else if (shown != NULL && size_of(shown->time) > 0)
+        buf_printf(to, " (worst: %s)", comparison_range_text(METRIC_FAILOVER, shown->time).text);
 }
 
 static void append_worst_loss(struct worst worst, bool has_threshold, struct buf *to)
 {
     const struct phrase lag = facts_text(METRIC_RPO_TIME, (double)worst.lag_ns);
-    if (!worst.count.measured)
+    if (worst.run == NULL || !worst.run->count.measured)
         return;
-    buf_printf(to, " (worst: %s write%s", comparison_range_text(METRIC_RPO_COUNT, worst.count).text,
-               worst.count.most == 1 ? "" : "s");
-    if (worst.count.least > 0)
-        buf_printf(to, ", %s", comparison_range_text(METRIC_RPO_TIME, worst.time).text);
+    buf_printf(to, " (worst: %s write%s",
+               comparison_range_text(METRIC_RPO_COUNT, worst.run->count).text,
+               worst.run->count.most == 1 ? "" : "s");
+    if (worst.run->count.least > 0)
+        buf_printf(to, ", %s", comparison_range_text(METRIC_RPO_TIME, worst.run->time).text);
     if (worst.lag_ns == 0)
         buf_append_u8(to, ')');
     else
@@ -112,7 +121,7 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         objective.counts[result]++;
         objective.outages++;
     }
-    if (objective.threshold == NULL && !worst.time.measured)
+    if (objective.threshold == NULL && worst.run == NULL)
         return;
     buf_append_text(&label, objective.name);
     if (objective.threshold != NULL) {

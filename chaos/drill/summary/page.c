@@ -52,7 +52,7 @@ static void put_row(struct page *page, struct rows rows, const struct row *row, 
     comparison_each_column(column, rows)
         if (column->is_result)
             page_put(page, "<td class=\"nowrap %s\"><b>%s</b></td>",
-                     overview_verdict(row->exit, row->warned).tone,
+                     overview_verdict(row->exit, false).tone,
                      comparison_cell(row, column, &scratch));
     comparison_each_column(column, rows)
         if (!column->is_link && !column->is_result)
@@ -107,7 +107,7 @@ static void put_repeats(struct page *page, struct rows rows, const char *base)
 
 static void put_verdict(struct page *page, const struct comparison *comparison)
 {
-    const struct overview_verdict banner = overview_verdict(comparison->exit, comparison->warned);
+    const struct overview_verdict banner = overview_verdict(comparison->exit, false);
     json_t *objectives cleanup(json_decrefp) = comparison_objective_lines(comparison);
     page_put(
         page,
@@ -130,6 +130,8 @@ static void put_finding(struct page *page, const struct finding *finding, bool f
         page_put(page, "<p><b>Log:</b> <code>%s</code></p>\n", json_string_value(path));
     if (finding->problem->advice != NULL)
         page_put(page, "<p><b>To do:</b> %s</p>\n", finding->problem->advice);
+    if (finding->accept != NULL)
+        page_put(page, "<p><b>Or waive it:</b> <code>%s</code></p>\n", finding->accept);
     if (finding->row->command != NULL)
         page_put(page, "<p class=\"muted\">Repeat it: <code>%s</code></p>\n",
                  finding->row->command);
@@ -159,11 +161,14 @@ void comparison_page(const struct comparison *comparison, const char *base, stru
     put_table(&page, "Outages", comparison->rows, base);
     put_legend(&page, comparison);
     page_put(&page, "<div class=\"sides beneath\">");
-    if (comparison->finding_count > 0 || comparison->remarks != NULL) {
+    if (comparison->finding_count > 0 || comparison->remarks != NULL ||
+        comparison->waivers != NULL || comparison->untested != NULL) {
         page_put(&page, "<div>\n");
         for (uint32_t i = 0; i < comparison->finding_count; i++)
             put_finding(&page, &comparison->findings[i], i == 0);
-        put_list(&page, "Warnings and notes", "remarks", comparison->remarks);
+        put_list(&page, "Waivers", "waivers", comparison->waivers);
+        put_list(&page, "Not tested", "untested", comparison->untested);
+        put_list(&page, "Notes", "remarks", comparison->remarks);
         page_put(&page, "</div>");
     }
     if (comparison->tested != NULL) {

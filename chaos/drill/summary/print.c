@@ -92,7 +92,9 @@ static void print_finding(const struct finding *finding, bool first)
     if (finding->problem->advice != NULL)
         overview_add(&lines, "plain", "To do", finding->problem->advice);
     print_lines(lines);
-    if (finding->row->command != NULL) /* on one line, so that it can be copied */
+    if (finding->accept != NULL) /* these are on one line each, so that they can be copied */
+        printf("Or waive it  %s\n", finding->accept);
+    if (finding->row->command != NULL)
         printf("Repeat it    %s\n", finding->row->command);
 }
 
@@ -121,6 +123,8 @@ void comparison_print(const struct comparison *comparison, bool as_json)
     print_lines(comparison->remarks);
     for (uint32_t i = 0; i < comparison->finding_count; i++)
         print_finding(&comparison->findings[i], i == 0);
+    print_lines(comparison->waivers);
+    print_lines(comparison->untested);
     print_lines(objectives);
     if (comparison->verdict != NULL)
         printf("\ndrill: %s: %s\n",
@@ -163,9 +167,8 @@ void comparison_markdown(const struct comparison *comparison, const char *base, 
     json_t *setup cleanup(json_decrefp) = comparison_setup_lines(comparison);
     json_t *objectives cleanup(json_decrefp) = comparison_objective_lines(comparison);
     put_text("## ", comparison->title, "\n", to);
-    put_text(
-        text_phrase("\n**%s**: ", overview_verdict(comparison->exit, comparison->warned).word).text,
-        comparison->verdict, "\n", to);
+    put_text(text_phrase("\n**%s**: ", overview_verdict(comparison->exit, false).word).text,
+             comparison->verdict, "\n", to);
     put_lines("\n", objectives, to);
     put_lines("\n", setup, to);
     put_row(comparison->rows, NULL, base, to);
@@ -183,9 +186,12 @@ void comparison_markdown(const struct comparison *comparison, const char *base, 
         json_each(path, finding->logs)
             put_text("- Log: ", json_string_value(path), "\n", to);
         put_text("- To do: ", finding->problem->advice, "\n", to);
+        put_text("- Or waive it: ", finding->accept, "\n", to);
         put_text("- Repeat it: ", finding->row->command, "\n", to);
     }
-    put_lines("\n### Warnings and notes\n\n", comparison->remarks, to);
+    put_lines("\n### Waivers\n\n", comparison->waivers, to);
+    put_lines("\n### Not tested\n\n", comparison->untested, to);
+    put_lines("\n### Notes\n\n", comparison->remarks, to);
     put_lines("\n### What was tested\n\n", comparison->tested, to);
 }
 
@@ -205,7 +211,7 @@ static void write_details(struct rows rows, const struct row *row, struct buf *t
         buf_printf(to, "%s: %s\n", column->heading, comparison_cell(row, column, &scratch));
     for (const struct row_remark *remark = row->remarks;
          remark != NULL && remark < row->remarks + row->remark_count; remark++)
-        buf_printf(to, "%s: %s%s%s\n", remark->warns ? "Warning" : "Note", remark->text,
+        buf_printf(to, "%s: %s%s%s\n", remark->untested ? "Not tested" : "Note", remark->text,
                    remark->advice != NULL ? " " : "", remark->advice != NULL ? remark->advice : "");
     if (row->folder != NULL)
         buf_printf(to, "report: %s/" REPORT_PAGE_NAME "\nagain: %s\n", row->folder, row->command);
@@ -213,11 +219,6 @@ static void write_details(struct rows rows, const struct row *row, struct buf *t
 
 static void add_case(struct junit *junit, struct rows rows, const struct row *row)
 {
-    static const enum junit_result results[] = {[OUTCOME_PASS] = JUNIT_PASSED,
-                                                [OUTCOME_WRONG] = JUNIT_FAILURE,
-                                                [OUTCOME_HARNESS] = JUNIT_ERROR,
-                                                [OUTCOME_UNKNOWN] = JUNIT_SKIPPED,
-                                                [OUTCOME_SLOW] = JUNIT_FAILURE};
     struct buf details cleanup(buf_deinit) = {0};
     write_details(rows, row, &details);
     junit->ms += row->length_ns / 1000000;
@@ -226,11 +227,37 @@ static void add_case(struct junit *junit, struct rows rows, const struct row *ro
                        .kind = "outage",
                        .name = row->name,
                        .ms = row->length_ns / 1000000,
-                       .result = results[row->exit],
-                       .type = comparison_conclusion(row->exit, row->warned),
+                       .result = junit_result_of(row->exit),
+                       .type = facts_exit(row->exit),
                        .message = bytes_text(row->reason != NULL ? row->reason : "It was not run."),
                        .details = buf_view(&details),
                        .output = &details});
+}
+
+static void add_check(struct junit *junit, const struct row *row, enum scenario_check check)
+{
+    const enum check_result result = comparison_check_result(row, check);
+    const enum outcome_exit exit = check_exit(check, result);
+    struct buf message cleanup(buf_deinit) = {0}, details cleanup(buf_deinit) = {0};
+    rows_each(run, row_runs(row))
+        for (uint32_t i = 0; i < run->problem_count && run->checks[check].result == result; i++) {
+            const struct row_problem *problem = &run->problems[i];
+            if (problem->check != check)
+                continue;
+            row_append_sentence(message.len == 0 ? problem->text : "", &message);
+            buf_printf(&details, "%s: %s %s\n", run->run, problem->text,
+                       problem->advice != NULL ? problem->advice : "");
+        }
+    row_append_sentence(message.len > 0       ? ""
+                        : row->reason != NULL ? row->reason
+                                              : "It was not run.",
+                        &message);
+    junit_add_case(junit, (struct junit_case){.kind = row->name,
+                                              .name = scenario_check_infos[check].name,
+                                              .result = junit_result_of(exit),
+                                              .type = facts_exit(exit),
+                                              .message = buf_view(&message),
+                                              .details = buf_view(&details)});
 }
 
 /* Adds a case for a drill that fails without a failed row, because CI shows skipped cases as green.
@@ -240,8 +267,11 @@ void comparison_junit(const struct comparison *comparison, const char *base, str
     struct junit junit = {.title = "tidemark", .suite = "drill"};
     char *page cleanup(text_release) = text_new("%s/" REPORT_PAGE_NAME, base);
     junit_add_property(&junit, "report", page);
-    rows_each(row, comparison->rows)
+    rows_each(row, comparison->rows) {
         add_case(&junit, comparison->rows, row);
+        for (enum scenario_check check = 0; check < CHECK_COUNT; check++)
+            add_check(&junit, row, check);
+    }
     if (comparison->exit != OUTCOME_PASS &&
         junit.counts[JUNIT_FAILURE] + junit.counts[JUNIT_ERROR] == 0)
         junit_add_case(&junit, (struct junit_case){.kind = "run",

@@ -47,17 +47,27 @@ static json_t *latency_of(struct range range)
     return range_is_exact(range) ? facts_value(METRIC_LATENCY_P50, range.least) : json_null();
 }
 
+static json_t *checks_of(const struct row *row)
+{
+    json_t *all = json_object();
+    for (enum scenario_check check = 0; check < CHECK_COUNT; check++) {
+        json_t *problems = row->checks[check].problems;
+        set(all, scenario_check_infos[check].name,
+            json_pack("{s:s, s:o}", "result",
+                      row_check_results[comparison_check_result(row, check)], "problems",
+                      problems != NULL ? json_incref(problems) : json_array()));
+    }
+    return all;
+}
+
 static void set_verdict(json_t *json, const struct row *row)
 {
-    json_t *warnings = json_array(), *causes = json_array();
+    json_t *untested = json_array(), *causes = json_array();
     const char *advice = NULL;
     for (uint32_t i = 0; i < row->remark_count; i++) {
         const struct row_remark *remark = &row->remarks[i];
-        if (remark->warns)
-            json_array_append_new(warnings,
-                                  remark->advice != NULL
-                                      ? json_sprintf("%s %s", remark->text, remark->advice)
-                                      : json_string(remark->text));
+        if (remark->untested)
+            json_array_append_new(untested, json_string(remark->code));
     }
     for (uint32_t i = 0; i < row->problem_count; i++) {
         advice = advice != NULL ? advice : row->problems[i].advice;
@@ -66,12 +76,13 @@ static void set_verdict(json_t *json, const struct row *row)
     }
     set_text(json, "command", row->command);
     set(json, "began", json_boolean(row->began));
-    set(json, "warnings", warnings);
+    set(json, "checks", checks_of(row));
+    set(json, "not_tested", untested);
     set(json, "setup", json_incref(row->setup));
     set(json, "affected", affected_of(row, false));
     set(json, "perhaps_affected", affected_of(row, true));
     set(json, "exit_code", json_integer(row->exit));
-    set_text(json, "conclusion", comparison_conclusion(row->exit, row->warned));
+    set_text(json, "conclusion", facts_exit(row->exit));
     set(json, "causes", causes);
     set_text(json, "advice", advice);
     set(json, "logs", json_incref(row->logs));
@@ -134,14 +145,23 @@ static json_t *findings_of(const struct comparison *comparison)
     for (uint32_t i = 0; i < comparison->finding_count; i++) {
         const struct finding *finding = &comparison->findings[i];
         json_array_append_new(
-            all, json_pack("{ss,sO,si,ss?,ss,ss?,so,ss?}", "name", finding->names, "outages",
-                           finding->outages, "exit_code", (int)finding->exit, "cause",
+            all, json_pack("{ss,sO,si,ss?,ss?,ss?,ss,ss?,so,ss?}", "name", finding->names,
+                           "outages", finding->outages, "exit_code", (int)finding->exit, "check",
+                           finding->problem->check < CHECK_COUNT
+                               ? scenario_check_infos[finding->problem->check].name
+                               : NULL,
+                           "accept", finding->accept, "cause",
                            finding->problem->is_cause ? finding->problem->code : NULL, "reason",
                            finding->text, "advice", finding->problem->advice, "logs",
                            finding->logs != NULL ? json_incref(finding->logs) : json_array(),
                            "command", finding->row->command));
     }
     return all;
+}
+
+static json_t *lines_of(json_t *lines)
+{
+    return lines != NULL ? json_incref(lines) : json_array();
 }
 
 void comparison_json(const struct comparison *comparison, const char *base, struct buf *to)
@@ -155,10 +175,12 @@ void comparison_json(const struct comparison *comparison, const char *base, stru
         set_text(json, "date", comparison->date.text);
         set(json, "settings", json_incref(comparison->settings));
         set(json, "exit_code", json_integer(comparison->exit));
-        set_text(json, "conclusion", comparison_conclusion(comparison->exit, comparison->warned));
+        set_text(json, "conclusion", facts_exit(comparison->exit));
         set_text(json, "verdict", comparison->verdict);
         set(json, "objectives", objectives_of(comparison));
         set(json, "findings", findings_of(comparison));
+        set(json, "waivers", lines_of(comparison->waivers));
+        set(json, "not_tested", lines_of(comparison->untested));
         set(json, "setup", json_incref(comparison->setup));
     }
     set(json, "rows", rows_json(comparison->rows));

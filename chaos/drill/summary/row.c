@@ -14,10 +14,12 @@
 #include "chaos/cluster/config/config_scenario.h"
 #include "chaos/report/report.h"
 #include "chaos/report/summary/summary.h"
-#include "chaos/run/campaign/campaign.h"
 #include "conflict/base/alloc.h"
 
 enum { ROW_STEPS = 50 };
+
+const char *const row_check_results[] = {
+    [CHECK_PASSED] = "passed", [CHECK_UNKNOWN] = "unknown", [CHECK_FAILED] = "failed"};
 
 /* ---- Texts ---- */
 
@@ -181,6 +183,19 @@ static void take_threshold(struct row *row, const struct outcome *outcome,
                     first);
 }
 
+/* Whether the user has set a further threshold that did not hold, which may be why a check fails.
+ */
+static bool has_other_threshold(const struct outcome *outcome, enum objective_kind kind)
+{
+    const struct check_finding *finding =
+        &outcome->findings[kind == OBJECTIVE_RTO ? CHECK_RECOVERY : CHECK_RPO];
+    check_each_problem(problem, finding)
+        if (problem->threshold != NULL && problem->result == CHECK_FAILED &&
+            objective_of(problem->metric) != kind)
+            return true;
+    return false;
+}
+
 /* An error of the run decides no objective. Nor is the RTO met by a wait for the Region's return,
  * which a longer outage would have broken, or in an outage that could not fail the connects. */
 static void take_objectives(struct row *row, const struct outcome *outcome)
@@ -196,6 +211,14 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
                   outcome_has_threshold(outcome, METRIC_FAILED_OVER);
     if (rto->result == OBJECTIVE_MET && (waited || untested_lacks_sandbox(outcome)))
         rto->result = OBJECTIVE_UNKNOWN;
+    for (size_t i = 0; i < OBJECTIVE_COUNT; i++) { /* its check may know more than its threshold */
+        const enum check_result result =
+            row->checks[i == OBJECTIVE_RTO ? CHECK_RECOVERY : CHECK_RPO].result;
+        struct row_objective *objective = &row->objectives[i];
+        if (objective->result != OBJECTIVE_UNSET && objective->result != OBJECTIVE_MISSED &&
+            result != CHECK_PASSED && !has_other_threshold(outcome, i))
+            objective->result = result == CHECK_FAILED ? OBJECTIVE_MISSED : OBJECTIVE_UNKNOWN;
+    }
     for (size_t i = 0; i < OBJECTIVE_COUNT; i++)
         if (row->objectives[i].result != OBJECTIVE_UNSET && outcome->exit == OUTCOME_HARNESS)
             row->objectives[i].result = OBJECTIVE_UNKNOWN;
@@ -278,8 +301,8 @@ static void take_run(struct row_reader *reader, const char *folder)
     facts_command(outcome, &command);
     row->command = row_keep(row, buf_text(&command));
     row->exit = outcome->exit;
-    take_objectives(row, outcome);
     row_find_problems(reader);
+    take_objectives(row, outcome);
     row_quote_evidence(reader);
 }
 
@@ -297,6 +320,8 @@ bool row_read(const char *folder, const struct row_outage *outage, json_t *setti
     if (settings != NULL)
         add_settings(&outcome, settings);
     *ret = (struct row){.outage = outage};
+    for (enum scenario_check check = 0; check < CHECK_COUNT; check++)
+        ret->checks[check].result = CHECK_UNKNOWN;
     take_run(&reader, folder);
     return true;
 }
@@ -307,12 +332,17 @@ void row_init_without_run(struct row *row, const struct row_outage *outage, cons
                         .name = outage->name,
                         .about = outage->about,
                         .exit = log != NULL ? OUTCOME_HARNESS : OUTCOME_UNKNOWN};
+    for (enum scenario_check check = 0; check < CHECK_COUNT; check++)
+        row->checks[check].result = CHECK_UNKNOWN;
     if (log == NULL)
         return;
     row->reason = "The run ended without a whole report.";
     row->problems = arena_array(&row->arena, struct row_problem, 1);
-    row->problems[row->problem_count++] = (struct row_problem){
-        .key = row->reason, .text = row->reason, .exit = row->exit, .has_output = true};
+    row->problems[row->problem_count++] = (struct row_problem){.key = row->reason,
+                                                               .text = row->reason,
+                                                               .check = CHECK_COUNT,
+                                                               .exit = row->exit,
+                                                               .has_output = true};
     row->logs = json_array();
     row->output = json_array();
     row_add_log(row, log);
@@ -320,6 +350,11 @@ void row_init_without_run(struct row *row, const struct row_outage *outage, cons
 
 void row_deinit(struct row *row)
 {
+    for (enum scenario_check check = 0; check < CHECK_COUNT; check++) {
+        json_decref(row->checks[check].problems);
+        json_decref(row->checks[check].waivers);
+    }
+    json_decref(row->strangers);
     json_decref(row->figures);
     json_decref(row->bounds);
     json_decref(row->setup);
@@ -330,12 +365,8 @@ void row_deinit(struct row *row)
 
 bool row_is_worse(const struct row *row, const struct row *other)
 {
-    uint64_t both[OUTCOME_SLOW + 1] = {0};
-    both[row->exit] = both[other->exit] = 1;
     if (row->exit != other->exit)
-        return campaign_gravest(both) == row->exit;
-    if (row->exit == OUTCOME_PASS && row->warned != other->warned)
-        return row->warned;
+        return judge_graver(row->exit, other->exit) == row->exit;
     if (row->missing.most != other->missing.most)
         return row->missing.most > other->missing.most;
     return row->failover.most > other->failover.most;

@@ -5,7 +5,7 @@
 /* What a comparison keeps of one saved run: its figures, its result, and the notes that a summary
  * shows. Figures stay numbers until cells.c prints them. */
 
-#include "chaos/checker/measure/outcome.h"
+#include "chaos/checker/checks/checks.h"
 #include "chaos/report/note.h"
 #include "chaos/report/steps.h"
 
@@ -51,6 +51,7 @@ struct row_problem {
     const char *key;
     const char *code; /* of its note; NULL: it has none */
     const char *text, *advice;
+    enum scenario_check check; /* CHECK_COUNT: it is of the run itself */
     enum outcome_exit exit;
     uint32_t details; /* how many facts its note has */
     bool is_cause;
@@ -59,8 +60,15 @@ struct row_problem {
 
 struct row_remark {
     const char *code, *text, *advice;
-    bool warns;
+    bool untested; /* it says what the run has not tested */
 };
+
+struct row_check {
+    enum check_result result;
+    json_t *problems; /* as in outages.json; NULL: the run has not judged the check */
+    json_t *waivers;  /* the set of those that it would need to pass */
+};
+extern const char *const row_check_results[];
 
 /* Texts lie in the arena, and may be NULL. A row without a folder has no run and no figures. */
 struct row {
@@ -87,11 +95,12 @@ struct row {
     uint64_t rto_ns;              /* the threshold; 0: there is none */
 
     enum outcome_exit exit;
-    bool warned;
+    struct row_check checks[CHECK_COUNT];
+    json_t *strangers; /* the set of its waivers whose subjects it has not seen */
     const char *reason;
     struct row_problem *problems;
     struct row_remark *remarks;
-    uint32_t problem_count, remark_count;
+    uint32_t problem_count, problem_cap, remark_count;
     json_t *setup;  /* a list of lines */
     json_t *logs;   /* the paths of those that may explain its result */
     json_t *output; /* their last lines, which only the terminal shows */
@@ -124,7 +133,7 @@ const char *row_keep(struct row *row, const char *text);
 /* Appends the text as a sentence, after a space if `to` has one already. */
 void row_append_sentence(const char *text, struct buf *to);
 
-/* row_problems.c: fills `reason` and `problems`. */
+/* row_problems.c: fills `checks`, `strangers`, `reason` and `problems`. */
 void row_find_problems(struct row_reader *reader);
 /* row_evidence.c: fills `setup`, `logs`, `output` and `remarks`. It needs the problems. */
 void row_quote_evidence(struct row_reader *reader);

@@ -120,7 +120,7 @@ static bool add_setup(struct row_reader *reader)
     return true;
 }
 
-/* ---- Remarks and warnings ---- */
+/* ---- Remarks, and what was not tested ---- */
 
 /* Whether the row gives this note as a reason. */
 static bool is_problem(const struct row *row, const char *code)
@@ -140,18 +140,20 @@ static void add_remarks(struct row_reader *reader, bool has_setup)
     if (row->outage->fails_connects && row->began && !untested_uses_endpoints(outcome) &&
         !untested_lacks_sandbox(outcome))
         json_array_append_new(notes, note_new(NOTE_CONNECTS_UNTESTED));
+    if (outcome->affected.successes == 0 && outcome->evidence->tally.promised > 0 &&
+        outcome->operations.figures.counts[OPERATION_OK] > 0)
+        json_array_append_new(notes, note_new(NOTE_IDS_UNTESTED));
     row->remarks = arena_array(&row->arena, struct row_remark, json_array_size(notes));
     json_each(note, notes) {
         const enum note_use use = note_row_of(note)->use;
         const char *code = json_get_text(note, "code");
-        bool warns = use == NOTE_USE_WARN || json_get_flag(note, "caveat");
-        bool remarks = use == NOTE_USE_REMARK || (use == NOTE_USE_CLUE && !has_setup);
-        if (!warns && (!remarks || !row->began || is_problem(row, code)))
+        bool shown = use == NOTE_USE_UNTESTED || use == NOTE_USE_REMARK ||
+                     (use == NOTE_USE_CLUE && !has_setup);
+        if (!shown || !row->began || is_problem(row, code))
             continue;
         row->remarks[row->remark_count++] = (struct row_remark){
             bytes_copy_text(&row->arena, bytes_text(code)), sentence_of(reader, note),
-            row_keep(reader->row, json_get_text(note, "advice")), warns};
-        row->warned |= warns;
+            row_keep(reader->row, json_get_text(note, "advice")), use == NOTE_USE_UNTESTED};
     }
 }
 

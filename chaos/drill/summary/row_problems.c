@@ -1,22 +1,20 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Lists why a drill's row did not pass: each cause that its run has found, and each failure or
- * doubt that no cause explains. The sentences come from the run's notes, so a row and its page
- * agree. */
+/* Copies the findings of a run's checks into its row, each problem with the causes or the doubt
+ * that the run's notes give for it. So a row and its page agree. */
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/checker/judge.h"
-#include "chaos/checker/measure/measure.h"
 #include "chaos/drill/summary/row.h"
 #include "chaos/report/summary/summary.h"
 #include "conflict/base/alloc.h"
 
 struct finder {
-    struct row_reader *reader;
+    struct row *row;
     const struct outcome *outcome;
-    json_t *causes;    /* the notes */
-    const char *check; /* what a failed check has found; or NULL */
-    struct buf reason; /* of the row: all failures, and then their causes */
+    enum scenario_check check; /* of the problems that are added; CHECK_COUNT: of none */
+    enum outcome_exit exit;    /* likewise */
+    struct buf reason;         /* of the row */
 };
 
 static const char *text_of(const json_t *note)
@@ -32,151 +30,195 @@ static uint32_t count_details(const json_t *note)
     return count;
 }
 
-/* `note` may be NULL. Takes its advice. */
+/* Takes the code and the advice of `note`, which may be NULL. Returns NULL for a key that the check
+ * has already. */
 static struct row_problem *add_problem(struct finder *finder, const char *key, const json_t *note,
-                                       struct buf *text, enum outcome_exit exit)
+                                       struct buf *text)
 {
-    struct row *row = finder->reader->row;
-    struct row_problem *problem = &row->problems[row->problem_count++];
-    *problem = (struct row_problem){
-        .key = bytes_copy_text(&row->arena, bytes_text(key)),
-        .code = note != NULL ? bytes_copy_text(&row->arena, bytes_text(json_get_text(note, "code")))
-                             : NULL,
-        .text = row_keep(row, buf_text(text)),
-        .advice = row_keep(row, json_get_text(note, "advice")),
-        .exit = exit,
-        .details = count_details(note)};
+    struct row *row = finder->row;
+    key = row_keep(row, key);
+    for (uint32_t i = 0; i < row->problem_count; i++)
+        if (row->problems[i].check == finder->check && strcmp(row->problems[i].key, key) == 0)
+            return NULL;
+    struct row_problem *problem =
+        arena_add(&row->arena, row->problems, row->problem_count, row->problem_cap);
+    *problem = (struct row_problem){.key = key,
+                                    .code = row_keep(row, json_get_text(note, "code")),
+                                    .text = row_keep(row, buf_text(text)),
+                                    .advice = row_keep(row, json_get_text(note, "advice")),
+                                    .check = finder->check,
+                                    .exit = finder->exit,
+                                    .details = count_details(note)};
     return problem;
 }
 
-/* Adds a note that is a reason by itself. `before` may be empty. */
-static struct row_problem *add_note(struct finder *finder, const char *before, const json_t *note,
-                                    enum outcome_exit exit)
+/* Adds a note that is a reason by itself. */
+static void add_note(struct finder *finder, const json_t *note, bool has_output)
 {
     struct buf text cleanup(buf_deinit) = {0};
     char *key cleanup(text_release) =
         text_new("%s %s", json_get_text(note, "code"), json_get_text_or(note, "why", ""));
-    row_append_sentence(before, &text);
     row_append_sentence(json_get_text_or(note, "finding", text_of(note)), &text);
     row_append_sentence(buf_text(&text), &finder->reason);
-    return add_problem(finder, key, note, &text, exit);
+    add_problem(finder, key, note, &text)->has_output = has_output;
 }
 
-/* ---- Thresholds ---- */
+/* ---- One problem ---- */
 
-static const char *metric_of(const struct outcome_expect *found)
+static bool is_about(const json_t *note, const struct check_problem *problem)
 {
-    return scenario_metric_name(found->expect->metric);
+    if (problem->checker != NULL && problem->checker->checker == CHECKER_USER)
+        return note_has(note, "topics", "check");
+    return problem->metric != SCENARIO_METRIC_COUNT &&
+           note_has(note, "about", scenario_metric_name(problem->metric));
 }
 
-static bool is_explained(const struct finder *finder, const char *member, const char *subject)
+/* Returns whether the problem has a cause. The table shows a slow failover, so only wrong data is
+ * named before its cause. */
+static bool add_causes(struct finder *finder, const struct check_problem *problem)
 {
-    json_each(cause, finder->causes)
-        if (note_has(cause, member, subject))
-            return true;
-    return false;
+    bool any = false;
+    json_each(cause, finder->outcome->notes) {
+        if (note_row_of(cause)->kind != NOTE_KIND_CAUSE || !is_about(cause, problem))
+            continue;
+        struct buf text cleanup(buf_deinit) = {0};
+        char *key cleanup(text_release) =
+            text_new("%s %s", json_get_text(cause, "code"), summary_subject(cause));
+        row_append_sentence(finder->exit == OUTCOME_WRONG ? problem->text : "", &text);
+        buf_printf(&text, "%s%s", text.len > 0 ? " " : "", text_of(cause));
+        struct row_problem *added = add_problem(finder, key, cause, &text);
+        any = true;
+        if (added == NULL)
+            continue;
+        added->is_cause = true;
+        added->has_output = finder->check == CHECK_USER;
+        buf_printf(&finder->reason, "%s%s", finder->reason.len > 0 ? " " : "", text_of(cause));
+    }
+    return any;
 }
 
-static void append_threshold(const struct outcome_expect *found, struct buf *to)
-{
-    const struct scenario_expect *expect = found->expect;
-    buf_append_text(to, to->len > 0 ? " " : "");
-    if (expect->metric == METRIC_FAILOVER)
-        buf_printf(to, "The RTO of %g s", expect->limit / 1e9);
-    else
-        buf_printf(to, "The threshold %s", note_label(found->note));
-    if (found->result == THRESHOLD_UNKNOWN)
-        buf_append_text(to, " cannot be judged.");
-    else if (scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL)
-        buf_append_text(to, " was missed.");
-    else
-        buf_printf(to, " was missed (%s).", facts_range_text(expect->metric, found->range).text);
-}
-
-/* Finds the first note that says why the threshold did not hold; or returns NULL. */
+/* Finds the first note that says why the problem's measurement did not pass; or returns NULL. */
 static const json_t *find_explanation(const struct outcome *outcome,
-                                      const struct outcome_expect *found)
+                                      const struct check_problem *problem)
 {
     json_each(note, outcome->notes)
-        if (note_row_of(note)->use != NOTE_USE_HIDE && note_has(note, "about", metric_of(found)) &&
-            json_get_text(note, "advice") != NULL)
+        if (note_row_of(note)->use != NOTE_USE_HIDE && note_row_of(note)->kind != NOTE_KIND_CAUSE &&
+            is_about(note, problem) && json_get_text(note, "advice") != NULL)
+            return note;
+    json_each(note, outcome->notes)
+        if (problem->result == CHECK_UNKNOWN && problem->metric == METRIC_FAILOVER &&
+            (note_has(note, "code", "sandbox_forbidden") ||
+             note_has(note, "code", "sandbox_bypassed") ||
+             (note_row_of(note)->kind == NOTE_KIND_DOUBT &&
+              note_has(note, "topics", "operations"))))
             return note;
     return NULL;
 }
 
-/* Says what was seen of a broken threshold. A doubt about its figure is no advice on mending it. */
-static void add_unexplained(struct finder *finder, const struct outcome_expect *found)
+/* Whether the user has set the problem's threshold, or it has none and is the check's own. */
+static bool is_users(const struct check_problem *problem)
 {
-    const enum scenario_metric metric = found->expect->metric;
-    const json_t *note = find_explanation(finder->outcome, found);
+    const struct scenario_expect *expect = problem->threshold ? problem->threshold->expect : NULL;
+    return expect != NULL ? scenario_metric_info(expect->metric)->option != NULL &&
+                                expect->comparison != SCENARIO_AT_LEAST
+                          : problem->result == CHECK_FAILED || problem->advice != NULL;
+}
+
+/* Says what was seen of a problem without a cause. A doubt about its figure is no advice on fixing
+ * a failure. */
+static void add_unexplained(struct finder *finder, const struct check_problem *problem)
+{
+    const json_t *note =
+        problem->advice == NULL ? find_explanation(finder->outcome, problem) : NULL;
+    const bool failed = problem->result == CHECK_FAILED;
     struct buf text cleanup(buf_deinit) = {0}, seen cleanup(buf_deinit) = {0};
     json_each(each, finder->outcome->notes)
-        if (note_row_of(each)->use == NOTE_USE_SEEN &&
-            (metric == METRIC_FAILOVER || metric == METRIC_USER_OUTAGE))
+        if (note_row_of(each)->use == NOTE_USE_SEEN && failed &&
+            (problem->metric == METRIC_FAILOVER || problem->metric == METRIC_USER_OUTAGE))
             row_append_sentence(text_of(each), &seen);
-    append_threshold(found, &text);
+    row_append_sentence(is_users(problem) || note == NULL ? problem->text : "", &text);
     row_append_sentence(text_of(note), &text);
+    if (!failed)
+        row_append_sentence(buf_text(&text), &finder->reason);
     if (seen.len > 0)
         buf_printf(&text, " Tidemark found no cause, but saw this: %s", buf_text(&seen));
-    add_problem(finder, metric_of(found),
-                note != NULL && note_row_of(note)->kind != NOTE_KIND_DOUBT ? note : NULL, &text,
-                judge_limit(finder->outcome, found));
-}
-
-/* ---- Causes ---- */
-
-/* A cause of wrong data follows the failure that it may explain. The table shows a slow failover.
- */
-static void add_cause(struct finder *finder, const json_t *cause)
-{
-    const struct outcome *outcome = finder->outcome;
-    const bool of_check = finder->check != NULL && note_has(cause, "topics", "check");
-    enum outcome_exit exit = of_check ? OUTCOME_WRONG : OUTCOME_UNKNOWN;
-    struct buf text cleanup(buf_deinit) = {0};
-    row_append_sentence(of_check ? finder->check : "", &text);
-    for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *found = &outcome->expects[i];
-        if (found->result != THRESHOLD_BROKEN || !note_has(cause, "about", metric_of(found)))
-            continue;
-        exit = exit == OUTCOME_WRONG ? exit : judge_limit(outcome, found);
-        if (judge_limit(outcome, found) == OUTCOME_WRONG)
-            append_threshold(found, &text);
-    }
-    buf_printf(&text, "%s%s", text.len > 0 ? " " : "", text_of(cause));
-    buf_printf(&finder->reason, "%s%s", finder->reason.len > 0 ? " " : "", text_of(cause));
     char *key cleanup(text_release) =
-        text_new("%s %s", json_get_text(cause, "code"), summary_subject(cause));
-    struct row_problem *problem = add_problem(finder, key, cause, &text, exit);
-    problem->is_cause = true;
-    problem->has_output = of_check;
+        text_new("%s %d %s %s %s", scenario_check_infos[finder->check].name, problem->metric,
+                 problem->subject != NULL ? problem->subject : "",
+                 problem->advice != NULL ? problem->advice : "",
+                 failed ? "" : json_get_text_or(note, "code", "?"));
+    struct row_problem *added = add_problem(
+        finder, key,
+        note != NULL && !(failed && note_row_of(note)->kind == NOTE_KIND_DOUBT) ? note : NULL,
+        &text);
+    if (added != NULL && problem->advice != NULL)
+        added->advice = row_keep(finder->row, problem->advice);
+    if (added != NULL)
+        added->has_output = problem->checker != NULL;
 }
 
-/* ---- Doubts ---- */
+/* ---- One check ---- */
 
-/* Adds the first doubt that no cause explains. A cause of a slow failover also explains the
- * thresholds that the drill has set by itself. */
-static void add_doubt(struct finder *finder)
+/* Adds each failure. Of several doubts about thresholds, one explanation stands for all. */
+static void add_finding(struct finder *finder, const struct check_finding *finding)
 {
-    const struct outcome *outcome = finder->outcome;
-    const bool has_cause = json_array_size(finder->causes) > 0;
-    for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *found = &outcome->expects[i];
-        const json_t *note = find_explanation(outcome, found);
-        const bool typed = scenario_metric_info(found->expect->metric)->option != NULL &&
-                           found->expect->comparison != SCENARIO_AT_LEAST;
-        struct buf threshold cleanup(buf_deinit) = {0};
-        if (found->result != THRESHOLD_UNKNOWN || note == NULL ||
-            (has_cause && (!typed || is_explained(finder, "about", metric_of(found)))))
+    const uint32_t first = finder->row->problem_count;
+    const struct check_problem *unexplained = NULL;
+    bool missed_time = false;
+    finder->check = finding->check;
+    finder->exit = check_exit(finding->check, finding->result);
+    check_each_problem(problem, finding) {
+        if (problem->waiver != NULL || problem->result != finding->result ||
+            (missed_time && problem->threshold == NULL && problem->metric == METRIC_FAILOVER))
             continue;
-        if (typed)
-            append_threshold(found, &threshold);
-        add_note(finder, buf_text(&threshold), note, OUTCOME_UNKNOWN);
-        return;
+        const bool failed = problem->result == CHECK_FAILED;
+        missed_time |= failed && problem->threshold != NULL && problem->metric == METRIC_FAILOVER;
+        row_append_sentence(failed ? problem->text : "", &finder->reason);
+        if (add_causes(finder, problem))
+            continue;
+        if (failed || problem->advice != NULL)
+            add_unexplained(finder, problem);
+        else if (unexplained == NULL || (find_explanation(finder->outcome, unexplained) == NULL &&
+                                         find_explanation(finder->outcome, problem) != NULL))
+            unexplained = problem;
     }
-    json_each(note, outcome->notes)
-        if (!has_cause && note_row_of(note)->kind == NOTE_KIND_DOUBT &&
-            note_has(note, "topics", "operations"))
-            add_note(finder, "", note, OUTCOME_UNKNOWN);
+    if (unexplained != NULL && (finder->row->problem_count == first || is_users(unexplained)))
+        add_unexplained(finder, unexplained);
+}
+
+/* Lists the waivers that the check needs: one for each subject, or else one of the whole check. */
+static json_t *list_waivers(const struct check_finding *finding)
+{
+    const char *name = scenario_check_infos[finding->check].name;
+    json_t *set = json_object();
+    check_each_problem(problem, finding) {
+        if (problem->waiver != NULL)
+            continue;
+        if (problem->subject == NULL) {
+            json_object_clear(set);
+            json_object_set(set, name, json_true());
+            break;
+        }
+        json_t *waiver cleanup(json_decrefp) = json_sprintf("%s=%s", name, problem->subject);
+        json_object_set(set, waiver != NULL ? json_string_value(waiver) : name, json_true());
+    }
+    return set;
+}
+
+static void take_finding(struct row *row, const struct check_finding *finding)
+{
+    struct row_check *check = &row->checks[finding->check];
+    *check = (struct row_check){finding->result, json_array(), list_waivers(finding)};
+    check_each_problem(problem, finding) {
+        json_t *json =
+            json_pack("{s:s, s:s*, s:o*, s:s*}", "result", row_check_results[problem->result],
+                      "subject", row_keep(row, problem->subject), "count",
+                      problem->count > 0 ? json_integer((json_int_t)problem->count) : NULL, "text",
+                      row_keep(row, problem->text));
+        if (problem->waiver != NULL)
+            note_set_text(json, "waiver", problem->waiver->text);
+        json_array_append_new(check->problems, json);
+    }
 }
 
 /* ---- All ---- */
@@ -190,65 +232,67 @@ static const json_t *find_fatal(const struct outcome *outcome)
     return NULL;
 }
 
-static void add_failures(struct finder *finder)
+/* Adds a checker of Tidemark's own work, such as that of equal replicas, if it has not passed. */
+static void add_own_checker(struct finder *finder, enum verdict_kind kind)
 {
     const struct outcome *outcome = finder->outcome;
-    const json_t *check = note_find(outcome->notes, NOTE_CHECK_FAILED);
-    const json_t *dropped = note_find(outcome->notes, NOTE_OPERATIONS_DROPPED);
-    const json_t *undecided = note_find(outcome->notes, NOTE_CHECK_UNKNOWN);
-    const json_t *unsandboxed =
-        note_find(outcome->notes, outcome->scenario->cluster.sandbox ? NOTE_SANDBOX_BYPASSED
-                                                                     : NOTE_SANDBOX_FORBIDDEN);
-    const struct outcome_check *first = judge_first_check(outcome, VERDICT_WRONG);
-    if (dropped != NULL)
-        add_note(finder, "", dropped, OUTCOME_WRONG);
-    if (first != NULL && first->checker == CHECKER_USER &&
-        is_explained(finder, "topics", "check")) {
-        finder->check = json_get_text(check, "finding");
-        row_append_sentence(finder->check, &finder->reason);
-    } else if (check != NULL && first->checker != CHECKER_OPERATIONS) {
-        add_note(finder, "", check, OUTCOME_WRONG)->has_output = true;
-    }
-    for (uint32_t i = 0; i < outcome->expect_count; i++) {
-        const struct outcome_expect *found = &outcome->expects[i];
-        if (found->result != THRESHOLD_BROKEN)
-            continue;
-        append_threshold(found, &finder->reason);
-        if (!is_explained(finder, "about", metric_of(found)))
-            add_unexplained(finder, found);
-    }
-    json_each(cause, finder->causes)
-        add_cause(finder, cause);
-    if (outcome->exit == OUTCOME_UNKNOWN && undecided != NULL)
-        add_note(finder, "", undecided, OUTCOME_UNKNOWN)->advice = NULL;
-    if (outcome->exit == OUTCOME_UNKNOWN)
-        add_doubt(finder);
-    if (unsandboxed != NULL)
-        add_note(finder, "", unsandboxed, OUTCOME_UNKNOWN);
+    const struct outcome_check *first = judge_first_check(outcome, kind);
+    const json_t *note =
+        note_find(outcome->notes, kind == VERDICT_WRONG ? NOTE_CHECK_FAILED : NOTE_CHECK_UNKNOWN);
+    for (uint32_t i = 0; i < outcome->finding_count; i++)
+        check_each_problem(problem, &outcome->findings[i])
+            first = problem->checker == first ? NULL : first;
+    finder->check = CHECK_COUNT;
+    finder->exit = kind == VERDICT_WRONG ? OUTCOME_WRONG : OUTCOME_UNKNOWN;
+    if (first != NULL && note != NULL)
+        add_note(finder, note, false);
+}
+
+/* A fatal note explains all doubts that follow from it. */
+static void add_all(struct finder *finder)
+{
+    const struct outcome *outcome = finder->outcome;
+    const json_t *fatal = find_fatal(outcome);
+    const bool crashed =
+        note_has(fatal, "code", "program_crashed") || note_has(fatal, "code", "instance_crashed");
+    finder->check = crashed ? CHECK_CRASHES : CHECK_COUNT;
+    if (fatal != NULL)
+        add_note(finder, fatal, true);
+    if (fatal != NULL && !crashed)
+        return;
+    for (enum check_result result = CHECK_FAILED; result > CHECK_PASSED; result--)
+        for (uint32_t i = 0; i < outcome->finding_count; i++) {
+            const struct check_finding *finding = &outcome->findings[i];
+            if (finding->result == result &&
+                (!crashed || (result == CHECK_FAILED && finding->check != CHECK_CRASHES &&
+                              finding->check != CHECK_RECOVERY)))
+                add_finding(finder, finding);
+        }
+    add_own_checker(finder, VERDICT_WRONG);
+    add_own_checker(finder, VERDICT_UNKNOWN);
 }
 
 void row_find_problems(struct row_reader *reader)
 {
     const struct outcome *outcome = reader->outcome;
+    const struct scenario_checks *checks = &outcome->scenario->checks;
     struct row *row = reader->row;
-    const json_t *fatal = find_fatal(outcome);
+    struct finder finder = {row, outcome, .exit = outcome->exit};
+    for (uint32_t i = 0; i < outcome->finding_count && outcome->exit != OUTCOME_HARNESS; i++)
+        take_finding(row, &outcome->findings[i]);
+    row->strangers = json_object();
+    for (uint32_t i = 0; i < checks->waiver_count; i++)
+        if (!checks_know_subject(outcome, &checks->waivers[i]))
+            json_object_set_nocheck(row->strangers, checks->waivers[i].text, json_true());
     if (outcome->exit == OUTCOME_PASS)
         return;
-    struct finder finder = {reader, outcome, .causes = json_array()};
-    row->problems = arena_array(&row->arena, struct row_problem,
-                                json_array_size(outcome->notes) + outcome->expect_count + 1);
-    json_each(note, outcome->notes)
-        if (note_row_of(note)->kind == NOTE_KIND_CAUSE)
-            json_array_append(finder.causes, note);
-    if (fatal != NULL)
-        add_note(&finder, "", fatal, outcome->exit)->has_output = true;
-    else
-        add_failures(&finder);
+    add_all(&finder);
     if (row->problem_count == 0) {
+        finder.check = CHECK_COUNT;
+        finder.exit = outcome->exit;
         row_append_sentence(outcome->verdict, &finder.reason);
-        add_problem(&finder, outcome->verdict, NULL, &finder.reason, outcome->exit);
+        add_problem(&finder, outcome->verdict, NULL, &finder.reason);
     }
     row->reason = row_keep(row, buf_text(&finder.reason));
     buf_deinit(&finder.reason);
-    json_decref(finder.causes);
 }

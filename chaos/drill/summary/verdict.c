@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Sums up the rows of a drill: its verdict, and the remarks and warnings of all rows. */
+/* Sums up the rows of a drill: its verdict, its notes, and what it has not tested. */
 
 #include "chaos/drill/summary/comparison.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/checker/judge.h"
 #include "chaos/report/report.h"
-#include "chaos/run/campaign/campaign.h"
 #include "conflict/base/alloc.h"
 
 void comparison_deinit(struct comparison *comparison)
@@ -18,6 +18,9 @@ void comparison_deinit(struct comparison *comparison)
     free(comparison->findings);
     json_decref(comparison->tested);
     json_decref(comparison->remarks);
+    json_decref(comparison->waivers);
+    json_decref(comparison->untested);
+    json_decref(comparison->setup);
     json_decref(comparison->differences);
     arena_deinit(&comparison->arena);
 }
@@ -55,8 +58,7 @@ static void add_affected(struct comparison *comparison)
     overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
 }
 
-/* Returns the object under this key, which it adds if needed. */
-static json_t *object_under(json_t *object, const char *key)
+json_t *comparison_object_under(json_t *object, const char *key)
 {
     if (json_object_get(object, key) == NULL)
         json_object_set_new(object, key, json_object());
@@ -90,60 +92,78 @@ static void append_texts(json_t *texts, bool all, struct buf *to)
 }
 
 /* Gives each code one line: its texts after the rows that have them, and its advice once. */
-static void add_notes(struct comparison *comparison, bool warnings)
+static void add_notes(struct comparison *comparison, bool untested)
 {
     json_t *by_code cleanup(json_decrefp) = json_object();
     rows_each(row, comparison->rows)
         for (const struct row_remark *remark = row->remarks;
              remark != NULL && remark < row->remarks + row->remark_count; remark++) {
-            if (remark->warns != warnings)
+            if (remark->untested != untested)
                 continue;
-            json_t *group = object_under(by_code, remark->code);
-            json_object_set(object_under(object_under(group, "texts"), remark->text), row->name,
-                            json_true());
+            json_t *group = comparison_object_under(by_code, remark->code);
+            json_object_set(
+                comparison_object_under(comparison_object_under(group, "texts"), remark->text),
+                row->name, json_true());
             if (remark->advice != NULL)
                 note_set_text(group, "advice", remark->advice);
         }
     json_each_member(code, group, by_code) {
         struct buf line cleanup(buf_deinit) = {0};
         json_t *texts = json_object_get(group, "texts");
-        append_texts(texts, warnings || json_object_size(texts) <= 2, &line);
+        json_t *first = json_object_iter_value(json_object_iter(texts));
+        if (json_object_size(texts) == 1 && json_object_size(first) == comparison->rows.count)
+            buf_append_text(&line, json_object_iter_key(json_object_iter(texts)));
+        else
+            append_texts(texts, json_object_size(texts) <= 2, &line);
         if (json_get_text(group, "advice") != NULL)
             buf_printf(&line, " %s", json_get_text(group, "advice"));
-        overview_add(&comparison->remarks, warnings ? "warning" : "plain",
-                     warnings ? "Warning" : "Note", buf_text(&line));
+        overview_add(untested ? &comparison->untested : &comparison->remarks, "plain",
+                     untested ? "Not tested" : "Note", buf_text(&line));
     }
 }
 
 /* ---- The verdict ---- */
 
-void comparison_conclude(struct comparison *comparison, bool interrupted, const char *warning)
+static void add_unset_objectives(struct comparison *comparison)
+{
+    for (uint32_t i = 0; i < comparison->objective_count; i++)
+        if (comparison->objectives[i].threshold == NULL)
+            overview_add(
+                &comparison->untested, "plain", "Not tested",
+                strcmp(comparison->objectives[i].name, "RTO") == 0
+                    ? "No RTO is set, so a recovery only had to come before the outage ended."
+                    : "No RPO is set, so an eventual table may lose any number of writes.");
+}
+
+void comparison_conclude(struct comparison *comparison, bool interrupted, const char *untested,
+                         struct row_waivers waivers)
 {
     struct buf verdict cleanup(buf_deinit) = {0};
-    uint64_t results[OUTCOME_SLOW + 1] = {[OUTCOME_HARNESS] = interrupted}, warned = 0;
+    uint64_t passed = 0;
+    comparison->exit = interrupted ? OUTCOME_HARNESS : OUTCOME_PASS;
     rows_each(row, comparison->rows) {
-        results[row->exit]++;
-        warned += row->exit == OUTCOME_PASS && row->warned;
+        passed += row->exit == OUTCOME_PASS;
+        comparison->exit = judge_graver(comparison->exit, row->exit);
         if (comparison->setup == NULL && json_array_size(row->setup) > 0)
-            comparison->setup = row->setup; /* all runs share one set-up */
+            comparison->setup = json_copy(row->setup); /* all runs share one set-up */
         if (comparison_marks_lost(row))
             comparison->footnote =
                 "* This outage holds back replication on purpose, so the RPO is not applied to it.";
     }
-    comparison->exit = campaign_gravest(results);
-    comparison->warned = warned > 0;
+    const bool refused = !comparison_add_waivers(comparison, waivers);
+    comparison->exit = refused ? OUTCOME_HARNESS : comparison->exit;
     comparison_add_objectives(comparison);
     comparison_add_findings(comparison);
-    buf_printf(&verdict, "%s%s of %s passed", interrupted ? "The drill was interrupted. " : "",
-               text_count(results[OUTCOME_PASS]).text,
-               text_counted(comparison->rows.count, "outage").text);
-    if (warned > 0)
-        buf_printf(&verdict, ", %s with a warning", text_count(warned).text);
-    buf_append_u8(&verdict, '.');
+    buf_printf(&verdict, "%s%s of %s passed.",
+               interrupted ? "The drill was interrupted. "
+               : refused   ? "A waiver is refused. "
+                           : "",
+               text_count(passed).text, text_counted(comparison->rows.count, "outage").text);
     comparison->verdict = bytes_copy_text(&comparison->arena, buf_view(&verdict));
-    if (warning != NULL)
-        overview_add(&comparison->remarks, "warning", "Warning", warning);
-    add_notes(comparison, true);
     add_affected(comparison);
     add_notes(comparison, false);
+    add_unset_objectives(comparison);
+    if (untested != NULL)
+        overview_add(&comparison->untested, "plain", "Not tested", untested);
+    add_notes(comparison, true);
 }

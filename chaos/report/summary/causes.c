@@ -4,6 +4,7 @@
 #include "chaos/report/summary/causes.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/checker/checks/checks.h"
 #include "chaos/checker/judge.h"
 #include "chaos/checker/measure/measure.h"
 #include "conflict/base/alloc.h"
@@ -58,6 +59,20 @@ static void explain_threshold(struct summary *summary, enum scenario_metric metr
         add_lag(summary, METRIC_AT_RISK_COUNT, false);
     else if (metric == METRIC_STRAYS)
         note_add(summary, NOTE_CAUSE_STRAYS, least_of(summary, metric));
+    summary->about = NULL;
+}
+
+/* The failback explains a table's overwrites only if it has caused at least as many. */
+static void explain_problem(struct summary *summary, const struct check_problem *problem)
+{
+    if (problem->result != CHECK_FAILED || problem->waiver != NULL || problem->threshold != NULL)
+        return;
+    if (problem->metric == METRIC_STRAYS)
+        explain_threshold(summary, problem->metric);
+    summary->about = scenario_metric_name(METRIC_LOST_UPDATES);
+    if (problem->metric == METRIC_LOST_UPDATES &&
+        count_failback_overwrites(summary) >= problem->count)
+        causes_add_early_failback(summary, (struct operation){0});
     summary->about = NULL;
 }
 
@@ -199,5 +214,8 @@ void summary_causes(struct summary *summary)
     for (uint32_t i = 0; i < outcome->expect_count; i++)
         if (outcome->expects[i].result == THRESHOLD_BROKEN)
             explain_threshold(summary, outcome->expects[i].expect->metric);
+    for (uint32_t i = 0; i < outcome->finding_count; i++)
+        check_each_problem(problem, &outcome->findings[i])
+            explain_problem(summary, problem);
     explain_check(summary);
 }

@@ -67,6 +67,8 @@ void summary_links(struct summary *summary);
  * explains, or has the topic "check" if it may explain the failure of the user's check. */
 void summary_causes(struct summary *summary);
 /* It comes last, because it looks for caveats among the notes. */
+/* Gives each problem of the checks its text. It follows the thresholds' notes. */
+void summary_checks(struct summary *summary);
 void summary_verdict(struct summary *summary);
 /* Makes the note of a phase that waited in vain. NULL: this one did not. */
 json_t *summary_timeout_new(const struct outcome *outcome, uint32_t phase);

@@ -8,6 +8,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/checker/checks/checks.h"
 #include "chaos/checker/judge.h"
 #include "chaos/checker/measure/instant.h"
 #include "chaos/checker/measure/measure.h"
@@ -169,13 +170,18 @@ static void add_caveats(struct summary *summary)
 /* Adds the warnings of a pass, and puts the note that says it passed before them, at `first`. */
 static void add_pass(struct summary *summary, size_t first, uint32_t met)
 {
-    add_damage(summary);
-    add_caveats(summary);
+    struct outcome *outcome = summary->outcome;
+    const bool has_all_checks = outcome->finding_count == CHECK_COUNT; /* they judge all damage */
+    if (!has_all_checks) {
+        add_damage(summary);
+        add_caveats(summary);
+    }
     size_t end = json_array_size(summary->notes);
-    summary->outcome->warned = end > first;
+    outcome->warned = end > first && !has_all_checks;
     json_array_insert(summary->notes, first,
-                      end > first ? note_add(summary, NOTE_WARNED, met, met == 0)
-                                  : note_add(summary, NOTE_PASSED, met));
+                      has_all_checks ? note_add(summary, NOTE_CHECKS_PASSED, outcome->finding_count)
+                      : end > first  ? note_add(summary, NOTE_WARNED, met, met == 0)
+                                     : note_add(summary, NOTE_PASSED, met));
     json_array_remove(summary->notes, end + 1);
 }
 
@@ -241,6 +247,14 @@ json_t *summary_timeout_new(const struct outcome *outcome, uint32_t phase)
                     facts_regions_json(outcome, until.regions | until.homes_written));
 }
 
+static bool has_unknown_check(const struct outcome *outcome)
+{
+    for (uint32_t i = 0; i < outcome->finding_count && outcome->exit != OUTCOME_HARNESS; i++)
+        if (outcome->findings[i].result == CHECK_UNKNOWN)
+            return true;
+    return false;
+}
+
 /* The gravest reason comes first. */
 void summary_verdict(struct summary *summary)
 {
@@ -252,13 +266,14 @@ void summary_verdict(struct summary *summary)
     for (uint32_t i = 0; i < outcome->expect_count; i++) {
         struct outcome_expect *found = &outcome->expects[i];
         add_limit(summary, found);
-        counts[judge_limit(outcome, found)] += found->note != NULL;
+        counts[judge_limit(outcome, found)] += found->note != NULL && !found->waived;
         cut_off |= found->result != THRESHOLD_HOLDS && found->expect->metric == METRIC_EXIT_CODE &&
                    evidence->cut_off;
     }
     size_t first = json_array_size(summary->notes);
     bool passes = outcome->exit == OUTCOME_PASS;
     add_failure(summary);
+    summary_checks(summary);
     if (evidence->crashed_ns != 0 && outcome->exit == OUTCOME_WRONG &&
         outcome_has_threshold(outcome, METRIC_SURVIVED))
         note_add(summary, NOTE_PROGRAM_CRASHED, (uint32_t)evidence->exit_code,
@@ -270,7 +285,8 @@ void summary_verdict(struct summary *summary)
                  summary_moment(outcome, crash->at_ns).text);
     const struct outcome_check *wrong = judge_disagreement(outcome);
     add_check(summary, wrong != NULL ? wrong : judge_first_check(outcome, VERDICT_WRONG));
-    if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN) {
+    if (outcome->exit == OUTCOME_UNKNOWN || judge_with_checks(outcome) == OUTCOME_UNKNOWN ||
+        has_unknown_check(outcome)) {
         add_check(summary, judge_first_check(outcome, VERDICT_UNKNOWN));
         note_add(summary, NOTE_LIMITS_UNKNOWN, counts[OUTCOME_UNKNOWN]);
         if (counts[OUTCOME_UNKNOWN] == 0 && measure_doubts_operations(outcome))

@@ -62,8 +62,8 @@ static void print_row(struct rows rows, const struct row *row)
         rows_each(other, rows)
             numbers_raise(&width, strlen(comparison_cell(other, column, &scratch)));
         text_line(bytes_text(comparison_cell(row, column, &scratch)), SIZE_MAX, &cell);
-        printf("%*s%s", gap, "", buf_text(&cell));
-        gap = (int)(width > cell.len ? width - cell.len : 0) + 2;
+        printf("%*s%s", cell.len > 0 ? gap : 0, "", buf_text(&cell));
+        gap = (cell.len > 0 ? 0 : gap) + (int)(width > cell.len ? width - cell.len : 0) + 2;
     }
     putchar('\n');
 }

@@ -141,23 +141,27 @@ static void a_success_without_a_write_is_dropped(void **state)
 static void a_name_must_store_before_the_outage(void **state)
 {
     (void)state;
-    assert_affected(play("aP0. bP0. cP0. dP0. eP0! [ fF1. ] gP0."), "f perhaps dropped 1");
+    assert_affected(play("aP0. bP0. cP0. dP0. eP0! [ fF1. ] gP0."), "");
     assert_affected(play("z. " CALM "[ fF1. ] gP0."), "");
     struct replicas *late = play("z. " CALM "[ fF1. ] gP0.");
     late->evidence.ids_since_ns = late->evidence.operations.rows[1].start_ns;
     assert_affected(late, "f dropped 1");
 }
 
-static void a_drop_is_only_a_warning_without_proof(void **state)
+static void fewer_items_than_usual_are_a_drop(void **state)
 {
     (void)state;
-    assert_affected(play(CALM "[ f. gP0. ] h."), "f perhaps dropped 0");
-    assert_affected(play(CALM "{ f. ] gP0."), "f perhaps dropped 0");
-    assert_affected(play("aP0P1. bP0P1. cP0P1. dP0P1. eP0P1. { fP0F1. ] gP0."),
-                    "f perhaps dropped 1");
-    assert_affected(play(CALM "{ fP1F1. gF2P2. hP3F3P3. ] iP0."), "f perhaps dropped 1");
-    assert_affected(play(CALM "[ fC0. ] gP0."), "f perhaps dropped 1");
-    assert_affected(play(CALM "[ ] f. gP0. hF1."), "f perhaps dropped 0, h perhaps dropped 1");
+    assert_affected(play(CALM "[ f. gP0. ] h. iP0."), "f dropped 0, h dropped 0");
+    assert_affected(play("aP0P1. bP0P1. cP0P1. dP0P1. eP0P1. { fP0F1. ] gP0P1."), "f dropped 1");
+    assert_affected(play("aP0P1. bP0. cP0P1. dP0P1. eP0P1. { fP0F1. gF0. ] hP0."), "g dropped 1");
+    assert_affected(play(CALM "{ fP1F1. gF2P2. hP3F3P3. ] iP0."), "f dropped 1");
+    assert_affected(play(CALM "[ fC0. ] gP0."), "");
+    assert_affected(play("aP0P1. bP0P1. cP0P1. dP0P1. eP0P1. { fU0C0. ] gP0P1."), "f dropped 0");
+}
+
+static void a_drop_is_doubtful_if_its_evidence_has_a_gap(void **state)
+{
+    (void)state;
     struct replicas *cut = play(CALM "[ f. ] gP0.");
     cut->rows[0].row.ids.cut = true;
     assert_affected(cut, "f perhaps dropped 0");
@@ -172,8 +176,7 @@ static void a_drop_is_only_a_warning_without_proof(void **state)
 static void a_worker_may_write_later(void **state)
 {
     (void)state;
-    assert_affected(play("a._P0 " CALM "___ f. [ g. ] ___ hP0. i."),
-                    "f perhaps dropped 0, g perhaps dropped 0");
+    assert_affected(play("a._P0 " CALM "___ f. [ g. ] ___ hP0. i."), "f dropped 0, g dropped 0");
 }
 
 static void more_items_than_usual_are_a_duplicate(void **state)
@@ -208,7 +211,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_success_without_a_write_is_dropped),
         cmocka_unit_test(a_name_must_store_before_the_outage),
-        cmocka_unit_test(a_drop_is_only_a_warning_without_proof),
+        cmocka_unit_test(fewer_items_than_usual_are_a_drop),
+        cmocka_unit_test(a_drop_is_doubtful_if_its_evidence_has_a_gap),
         cmocka_unit_test(a_worker_may_write_later),
         cmocka_unit_test(more_items_than_usual_are_a_duplicate),
         cmocka_unit_test(a_success_loses_its_missing_writes),

@@ -3944,7 +3944,7 @@ components:
         date: {type: string, description: When the drill ended.}
         settings: {type: object, additionalProperties: {type: string}, description: The drill's options.}
         exit_code: {type: integer, description: The drill's exit code. `compare` has no verdict.}
-        conclusion: {type: string, description: "The drill's Result, or `warning` for a pass with a warning."}
+        conclusion: {type: string, description: The drill's Result.}
         verdict: {type: string, description: The verdict in words.}
         objectives:
           type: array
@@ -3970,7 +3970,23 @@ components:
         remarks:
           type: array
           items: {type: object, additionalProperties: {type: string}}
-          description: What was tested and assumed, and the warnings and notes, each with `label`, `text` and `tone`.
+          description: What was tested and assumed, and the notes, each with `label`, `text` and `tone`.
+        not_tested:
+          type: array
+          items: {type: object, additionalProperties: {type: string}}
+          description: What the set-up leaves out, in the form of `remarks`.
+        waivers:
+          type: array
+          description: Each waiver, with what it has covered.
+          items:
+            type: object
+            required: [waiver, covered, text]
+            properties:
+              waiver: {type: string, description: As it was given.}
+              covered: {type: array, items: {type: string}, description: The outages in which it lifted a problem.}
+              text: {type: string, description: The same for people.}
+              label: {type: string, description: As in `remarks`.}
+              tone: {type: string, description: As in `remarks`.}
         differences:
           type: object
           additionalProperties: {type: array, items: {type: [string, "null"]}}
@@ -4003,8 +4019,30 @@ components:
           description: The same for the operations whose harm is in doubt.
         began: {type: boolean, description: Whether the run got as far as its outage.}
         exit_code: {type: integer, description: The run's exit code.}
-        conclusion: {type: string, description: "The run's Result, or `warning` for a pass with a warning."}
-        warnings: {type: array, items: {type: string}, description: "What was damaged, or was not tested."}
+        conclusion: {type: string, description: The run's Result.}
+        checks:
+          type: object
+          description: Each check by its name.
+          additionalProperties:
+            type: object
+            required: [result, problems]
+            properties:
+              result: {type: string, enum: [passed, failed, unknown], description: "After the waivers. With `--repeat`, the gravest of all runs."}
+              problems:
+                type: array
+                description: What the check has found in this run, waived or not.
+                items:
+                  type: object
+                  required: [result, text]
+                  properties:
+                    result: {type: string, enum: [failed, unknown], description: Without a waiver.}
+                    subject: {type: string, description: "Its table, operation's name or function."}
+                    count: {type: integer, description: "Of the writes, operations or changes."}
+                    text: {type: string, description: One sentence.}
+                    waiver: {type: string, description: "The waiver that covers it, without its outage."}
+        not_tested: {type: array, items: {type: string}, description: The codes of the notes on what the run has not tested.}
+        check: {type: [string, "null"], description: "Of a finding, its check. Null if it is about the run itself."}
+        accept: {type: [string, "null"], description: "Of a finding, the line that would waive it."}
         setup: {type: array, items: {type: string}, description: "What failed before the outage, and where the logs are."}
         reason: {type: string, description: Why it did not pass.}
         causes: {type: array, items: {type: string}, description: The codes of the notes that give a row's causes.}

@@ -144,7 +144,7 @@ static void the_schema_has_everything(void **state)
     }
     json_t *expect = json_object_get(json_object_get(schema, "properties"), "expect");
     assert_int_equal(json_object_size(json_object_get(expect, "properties")),
-                     SCENARIO_METRIC_COUNT + 1); /* rto has two names */
+                     SCENARIO_METRIC_COUNT + 4); /* the second name of rto, and the checks' three */
     json_decref(schema);
     buf_deinit(&made);
 }

@@ -115,6 +115,7 @@ live_test(verdicts/drill_routing_as_on_aws release RUN verdicts/drill_routing As
 live_test(verdicts/styles features asan)
 live_test(verdicts/styles_more release RUN verdicts/styles --seeds 60)
 live_test(verdicts/operation_styles features)
+live_test(verdicts/checks features asan RUN verdicts/checks Waivers)
 live_test(verdicts/affected features asan)
 live_test(verdicts/affected_more release RUN verdicts/affected --lost-seeds 20 --correct-seeds 100)
 live_test(verdicts/random_operations features)

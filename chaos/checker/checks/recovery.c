@@ -7,6 +7,8 @@
 #include "chaos/checker/measure/untested.h"
 #include "conflict/base/array.h"
 
+#define FAILING_NS UINT64_C(1000000000) /* a shorter run of failures may be a hiccup */
+
 static void add(struct check_finding *finding, enum check_result result, const char *name,
                 const char *text, const char *advice)
 {
@@ -72,32 +74,30 @@ static void judge_threshold(struct check_finding *finding, struct outcome_expect
 
 /* ---- Names ---- */
 
-/* Returns the bits of the chosen names that were only ever rejected, and adds a doubt for each. */
+/* Adds a doubt for each name that was rejected and never worked. Returns the bits of the chosen
+ * names that stand for no other. */
 static uint64_t judge_rejected(struct check_finding *finding)
 {
     struct outcome *outcome = finding->outcome;
     const struct operation_log *log = &outcome->evidence->operations;
     uint64_t(*counts)[OPERATION_OUTCOME_COUNT] cleanup(array_free) =
         xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*counts));
-    uint64_t names = 0;
+    uint64_t rejected = 0, working = 0;
     operations_each(row, log)
         counts[row->name][row->outcome] += row->count;
     for (uint16_t i = 1; i <= OPERATION_TEXTS_MAX; i++) {
+        const uint64_t bit = UINT64_C(1) << outcome->operations.naming.of[i].name;
+        working |= counts[i][OPERATION_OK] > 0 ? bit : 0;
         if (counts[i][OPERATION_OK] > 0 || counts[i][OPERATION_REJECTED] == 0)
             continue;
         const char *name = operation_texts_get(&log->names, i);
-        names |= UINT64_C(1) << outcome->operations.naming.of[i].name;
+        rejected |= bit;
         add(finding, CHECK_UNKNOWN, name,
-            outcome_text(outcome, "%s was rejected each time, so it was not tested.", name),
+            outcome_text(outcome, "The operation %s was rejected each time, so it was not tested.",
+                         name),
             "Give that request what it needs to succeed, such as a login or the right path.");
     }
-    return names;
-}
-
-/* Returns the tightest RTO, or 0. */
-static uint64_t find_rto_ns(const struct outcome *outcome)
-{
-    return measure_failover_threshold_ns(&outcome->scenario->expect);
+    return rejected & ~working;
 }
 
 static void judge_name(struct check_finding *finding, uint8_t name)
@@ -108,18 +108,22 @@ static void judge_name(struct check_finding *finding, uint8_t name)
     for (uint32_t i = 0; i < found->disturbance_count && found->required; i++) {
         const struct disturbance *outage = &found->disturbances[i];
         const uint64_t ns = outage->to_ns - outage->from_ns;
-        if (outage->unserved_names >> name & 1 && ns >= find_rto_ns(outcome))
-            check_add(finding, (struct check_problem){
-                                   CHECK_FAILED, text,
-                                   .text = outcome_text(outcome,
-                                                        "%s had not recovered when the outage "
-                                                        "ended, after %s.",
-                                                        text, text_duration(ns).text),
-                                   .metric = METRIC_FAILOVER});
+        if (outage->unserved_names >> name & 1 &&
+            ns >= measure_failover_threshold_ns(&outcome->scenario->expect))
+            check_add(finding,
+                      (struct check_problem){
+                          CHECK_FAILED, text,
+                          .text = outcome_text(outcome,
+                                               "The operation %s had not recovered when the outage "
+                                               "ended, after %s.",
+                                               text, text_duration(ns).text),
+                          .metric = METRIC_FAILOVER});
     }
-    if (found->figures.names[name].fails_in_the_end)
-        add(finding, CHECK_FAILED, text,
-            outcome_text(outcome, "%s still failed when the run ended.", text),
+    const struct recovery_failures last = found->figures.names[name].last_failures;
+    if (last.to_ns != 0)
+        add(finding, last.to_ns - last.from_ns > FAILING_NS ? CHECK_FAILED : CHECK_UNKNOWN, text,
+            outcome_text(outcome, "The run ended while %s had been failing for %s.", text,
+                         text_duration(last.to_ns - last.from_ns).text),
             "Make sure that the Region which has come back works before users return to it. If it "
             "only needs more time, wait longer after the outage (--after).");
 }
@@ -130,7 +134,7 @@ static void judge_evidence(struct check_finding *finding)
 {
     struct outcome *outcome = finding->outcome;
     const struct foreign_table foreign = untested_find_foreign_table(outcome);
-    if (foreign.name != NULL)
+    if (foreign.name != NULL && outcome_has_threshold(outcome, METRIC_FAILED_OVER))
         add(finding, CHECK_UNKNOWN, NULL,
             outcome_text(outcome,
                          "During the outage, writes went to table %s in %s. That is a separate "
@@ -149,8 +153,7 @@ void check_of_recovery(struct check_finding *finding)
             judge_threshold(finding, &outcome->expects[i]);
     const uint64_t rejected = judge_rejected(finding);
     for (uint8_t name = 0; name < outcome->operations.naming.count; name++)
-        if (!(rejected >> name & 1) ||
-            outcome->operations.figures.names[name].counts[OPERATION_OK] > 0)
+        if (!(rejected >> name & 1))
             judge_name(finding, name);
     judge_evidence(finding);
 }

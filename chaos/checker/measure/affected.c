@@ -8,12 +8,17 @@
 #include "chaos/checker/measure/measure.h"
 #include "conflict/base/array.h"
 
+/* A worker has made a write that ends more than this after its operation. The margin allows for
+ * programs whose clocks count whole milliseconds. */
+#define WORKER_LAG_NS UINT64_C(3000000)
+
 #define WORD(name, text) text,
 const char *const affected_harms[] = {HARMS(WORD)};
 
-struct habit {       /* of one name */
-    uint64_t lag_ns; /* the longest time from a success to its first write, before the outage */
-    uint64_t tables; /* in which its successes before the outage have written items */
+struct habit {        /* of one name */
+    uint64_t lag_ns;  /* the longest time from a success to its first write, before the outage */
+    uint64_t last_ns; /* the start of its last success with a write */
+    uint64_t tables;  /* in which its successes before the outage have written items */
     uint32_t successes, items;
     bool skips;  /* one of those successes had no write */
     bool varies; /* they wrote different numbers of items, or may have */
@@ -26,6 +31,8 @@ struct study {
     struct affected_trace *traces; /* by row */
     struct habit *habits;          /* by operation.name */
     uint64_t outage_ns;            /* when the first fault began after a success; or UINT64_MAX */
+    uint64_t *refusals_ns; /* sorted: the starts of writes without an id that failed a condition */
+    uint32_t refusal_count;
 };
 
 static bool is_success(const struct operation_log *log, const struct operation *row)
@@ -66,7 +73,10 @@ static void learn_habits(struct study *study)
 {
     operations_each(row, study->log) {
         const uint64_t stored_ns = study->traces[row - study->log->rows].stored_ns;
-        if (is_watched(study, row) && stored_ns != 0 && stored_ns < study->outage_ns)
+        if (!is_watched(study, row) || stored_ns == 0)
+            continue;
+        numbers_raise(&study->habits[row->name].last_ns, row->start_ns);
+        if (stored_ns < study->outage_ns)
             numbers_raise(&study->habits[row->name].lag_ns, numbers_since(row->end_ns, stored_ns));
     }
     operations_each(row, study->log) {
@@ -84,6 +94,30 @@ static void learn_habits(struct study *study)
 
 /* ---- Later successes ---- */
 
+static void list_refusals(struct study *study)
+{
+    const struct outcome *outcome = study->outcome;
+    const struct versions_claim *claims;
+    study->refusals_ns = xcalloc((size_t)outcome->history.count + 1, sizeof(uint64_t));
+    for (uint32_t i = 0; i < outcome->history.count; i++)
+        if (outcome->history.ops[i].reason == HISTORY_REASON_CONDITION &&
+            versions_find_claims(outcome->versions, i, &claims) == 0)
+            study->refusals_ns[study->refusal_count++] = outcome->history.ops[i].invoke_ns;
+    numbers_sort(study->refusals_ns, study->refusal_count);
+}
+
+/* Whether a condition has failed for the operation. A write such as that of a stock's counter holds
+ * no id, so it counts for each operation that was under way, and had no write error. */
+static bool was_refused(const struct study *study, const struct operation *row,
+                        const struct affected_trace *trace)
+{
+    const uint64_t end_ns = row->end_ns + 2 * study->habits[row->name].lag_ns;
+    return trace->refused ||
+           (!trace->failed &&
+            numbers_below(study->refusals_ns, study->refusal_count, end_ns) >
+                numbers_below(study->refusals_ns, study->refusal_count, row->start_ns));
+}
+
 /* Whether the program was stopped before its worker could make the operation's writes. */
 static bool is_cut_short(const struct study *study, const struct operation *row)
 {
@@ -98,11 +132,12 @@ static void judge_success(struct study *study, const struct operation *row)
     const bool has_count = !habit->varies && habit->tables != 0;
     const bool has_fewer = trace.stored_ns == 0 || (has_count && !trace.uncounted &&
                                                     trace.items - trace.unfinished < habit->items);
+    const bool may_be_queued = habit->lag_ns > WORKER_LAG_NS && habit->last_ns < row->start_ns;
     if (has_count && trace.items > habit->items)
         affected_add(&study->tracer, HARM_DUPLICATED, false);
-    else if (has_fewer && !trace.refused && !is_cut_short(study, row))
+    else if (has_fewer && !was_refused(study, row, &trace) && !is_cut_short(study, row))
         affected_add(&study->tracer, HARM_DROPPED,
-                     trace.unsure || study->outcome->evidence->versions->ids_cut ||
+                     trace.unsure || may_be_queued || study->outcome->evidence->versions->ids_cut ||
                          study->outcome->evidence->direct_writes > 0);
 }
 
@@ -183,11 +218,13 @@ bool affected_judge(struct outcome *outcome, struct verdict *ret)
     }
     if (!outcome->evidence->tally.has_gap && study.outage_ns != UINT64_MAX) {
         learn_habits(&study);
+        list_refusals(&study);
         judge_successes(&study);
     }
     affected_tracer_deinit(&study.tracer);
     free(study.traces);
     free(study.habits);
+    free(study.refusals_ns);
     sum_up(outcome);
     conclude(outcome, ret);
     return outcome->affected.checked > 0;

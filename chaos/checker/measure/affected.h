@@ -70,6 +70,7 @@ struct affected_trace {
     uint32_t unfinished; /* those of them to which its last write has failed for good */
     bool uncounted;      /* it may have written further items */
     bool unsure;         /* nobody knows whether some write of it took effect */
+    bool failed;         /* a write of it has failed, and not by its condition */
     bool refused;        /* a write has failed its condition on an item that is not its own */
 };
 

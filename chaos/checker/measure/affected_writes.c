@@ -202,6 +202,7 @@ static void trace_item(const struct affected_tracer *tracer, uint32_t first, uin
     for (uint32_t i = first; i < end; i++) {
         const struct history_op *op = tracer->writes[i].op;
         trace->refused |= op->reason == HISTORY_REASON_CONDITION && state != ITEM_OWN;
+        trace->failed |= !history_answered(op);
         if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&
             (trace->stored_ns == 0 || op->return_ns < trace->stored_ns))
             trace->stored_ns = op->return_ns;

@@ -456,15 +456,22 @@ static uint64_t find_slow_before(const struct judge *judge, struct rows rows)
     return threshold_ns != 0 && longest_ns > threshold_ns ? longest_ns : 0;
 }
 
-static bool fails_in_the_end(const struct recovery_history *history, struct rows rows)
+/* Notes the failures that end the name's operations, as far as they began after all faults. */
+static struct recovery_failures find_last_failures(const struct recovery_history *history,
+                                                   struct rows rows)
 {
-    const struct operation *last = NULL;
+    struct recovery_failures last = {0};
     uint64_t healed_ns = 0;
     for (uint32_t i = 0; i < history->disturbance_count; i++)
         numbers_raise(&healed_ns, history->disturbances[i].to_ns);
-    rows_each(row, rows)
-        last = row->outcome != OPERATION_UNFINISHED ? row : last;
-    return last != NULL && last->outcome == OPERATION_FAILED && last->start_ns > healed_ns;
+    rows_each(row, rows) {
+        if (row->outcome == OPERATION_FAILED && row->start_ns > healed_ns)
+            last = (struct recovery_failures){last.to_ns != 0 ? last.from_ns : row->start_ns,
+                                              .to_ns = row->end_ns};
+        else if (row->outcome != OPERATION_UNFINISHED)
+            last = (struct recovery_failures){0};
+    }
+    return last;
 }
 
 static void judge_waits(const struct judge *judge, uint8_t name)
@@ -495,7 +502,7 @@ static void judge_waits(const struct judge *judge, uint8_t name)
     }
     own->counts[OPERATION_FAILED] += judge->history->tolerated[name];
     figures->counts[OPERATION_FAILED] += judge->history->tolerated[name];
-    own->fails_in_the_end = fails_in_the_end(judge->history, rows);
+    own->last_failures = find_last_failures(judge->history, rows);
     own->slow_before_ns = find_slow_before(judge, rows);
     numbers_raise(&figures->least_ns, own->slow_before_ns == 0 ? own->longest_wait_ns : 0);
 }

@@ -294,7 +294,8 @@ class Answers(unittest.TestCase):
         self.check.component("Figures", figures)
         scenario, result = (json.loads(Path(ROOT, "chaos", name).read_text())["properties"]
                             for name in ("scenario/scenario.schema.json", "report/files/result.schema.json"))
-        self.assertEqual(set(figures["figures"]), set(scenario["expect"]["properties"]))
+        self.assertEqual(set(figures["figures"]),
+                         set(scenario["expect"]["properties"]) - {"checks", "accept", "tolerate"})
         self.assertEqual(self.check.schemas["Result"]["enum"], result["result"]["enum"])
         failing = self.file("failing.yaml", {**SCENARIO, "workload": {"rate": "100/s"}, "expect": {"rpo_count": ">0"}})
         for schema, *arguments in (("SimOutput", "sim", "--scenario", failing),

@@ -67,8 +67,8 @@ class Python(unittest.TestCase):
         self.assertIn(notes.one(report, "user_errors")["text"], " ".join(text.split()))
         self.assertEqual(self.figures("again"), report)
 
-    def test_a_drill_whose_users_stay_is_unknown(self):
-        self.tidemark(3, "drill", "--lose", USA, "--before", "300ms", "--for", "1s", "--after", "300ms", *self.options,
+    def test_a_drill_whose_users_stay_is_too_slow(self):
+        self.tidemark(4, "drill", "--lose", USA, "--before", "300ms", "--for", "1s", "--after", "300ms", *self.options,
                       "--instant", "--routing", "policy=manual", "--", *USERS)
         self.assertIn(notes.doubts(self.figures("out/crash"), "failed_over"),
                       (["errors_stayed"], ["table_stayed"]))  # the latter if the kill has met a write

@@ -27,7 +27,7 @@ from lib import notes
 from lib.cluster import DEADLINE, REGIONS, Client, Cluster, wait_until
 from lib.inheritance import TEST_NAME
 
-PASS, WRONG, HARNESS, UNKNOWN = range(4)
+PASS, WRONG, HARNESS, UNKNOWN, SLOW = range(5)
 PROGRAM = 'echo "$TIDEMARK_ENDPOINT $TIDEMARK_CONTROL" >endpoints; read line <end'
 SLOWEST = 16
 DISK, OVERWRITTEN = "lost_with_disk", "overwritten"

@@ -7,6 +7,7 @@
 
 Each id goes to the file `seen` before its work begins, and to `swallowed` if a style hides its failure."""
 
+import contextlib
 import http.client
 import json
 import os
@@ -148,10 +149,13 @@ def work_queue():
 
 
 def stock(order):
-    """It has $STOCK to sell in all Regions together, and then tells each user that they are sold out."""
+    """It has $STOCK to sell in all Regions together, and then fails the condition of its stock."""
     note("asked", order)
     if order in Path("asked").read_text().split()[:int(os.environ["STOCK"])]:
         put(order, TRIES)
+    else:
+        with contextlib.suppress(Refused):
+            call("PutItem", TRIES, TableName="orders", Item=item("stock"), ConditionExpression="attribute_exists(id)")
 
 
 def read(order):

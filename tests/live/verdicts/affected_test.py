@@ -30,9 +30,9 @@ OUTAGES = ["errors", "hang", "errors", "dns", "crash", "errors", "slow", "destro
 
 
 class Run:
-    """One outage of the shop. `chaos recheck` must give the same answer."""
+    """One outage of the shop, which is too short for a recovery. `chaos recheck` must give the same answer."""
 
-    def __init__(self, folder, outage, styles, *options, loads=False, lag_ms=300, codes=(PASS, UNKNOWN)):
+    def __init__(self, folder, outage, styles, *options, loads=False, lag_ms=300, codes=(PASS,)):
         self.folder, self.out = folder, folder / "out" / outage
         for table in ("orders", "receipts"):
             (folder / f"{table}.json").write_text(json.dumps({
@@ -46,8 +46,8 @@ class Run:
             "--service", "exec " + shlex.join([*SHOP, "serve"]), "--routing", QUICK, "--rate", str(15 * len(styles)),
             *(f"--request=POST /{style}/{{id}}" for style in styles)]
         self.summary = self.tidemark(codes, "drill", "--cluster=cluster.json", "--out=out", f"--outages={outage}",
-                                     f"--lose={USA}", "--before=2s", "--for=2s", "--after=2s", "--quiet", *options,
-                                     *users)
+                                     f"--lose={USA}", "--before=2s", "--for=2s", "--after=2s", "--quiet",
+                                     "--accept=recovery", *options, *users)
         self.report, self.affected = self.results(self.out)
         self.tidemark([self.code], "chaos", "recheck", self.out, "--out=again")
         expect.assertEqual(self.results(folder / "again"), (self.report, self.affected))
@@ -119,7 +119,8 @@ def dropped_orders(folder, outage):
     expect.assertEqual(run.named("dropped") | run.named("dropped", doubtful=True), run.noted("absent"))
     expect.assertGreater(len(run.named("dropped")), 2)
     expect.assertEqual(run.row()["affected"]["dropped"], len(run.named("dropped")))
-    expect.assertIn(notes.one(run.report, "operations_dropped")["advice"], run.row()["advice"])
+    expect.assertEqual(sum(problem["count"] for problem in run.row()["checks"]["drops"]["problems"]),
+                       len(run.named("dropped")))
     expect.assertEqual(run.row()["cells"]["dropped"].split()[0], str(len(run.named("dropped"))))
     expect.assertIn(f"out/{outage}/{FILE}", run.summary)
 
@@ -132,7 +133,7 @@ def dropped_from_one_item(folder, outage):
 
 
 def charged_twice(folder):
-    run = Run(folder, "errors", ["charge", "idempotent"], loads=True)
+    run = Run(folder, "errors", ["charge", "idempotent"], loads=True, codes=[WRONG])
     charges = collections.defaultdict(list)
     for row in json_lines(run.out / "journal.ndjson.gz"):
         for written in (item for table in row.get("tables", []) for item in table.get("items", [])):
@@ -143,26 +144,26 @@ def charged_twice(folder):
     expect.assertEqual({run.confirmed[order] for order in twice}, {"charge"})
     expect.assertEqual({line["id"]: sorted(item["key"]["id"]["S"] for item in line["items"]) for line in run.affected},
                        twice)
-    notes.one(run.report, "operations_duplicated", count=len(twice), caveat=True)
+    notes.one(run.report, "operations_duplicated", count=len(twice))
+    notes.one(run.report, "problem", check="duplicates", subject="charge", count=len(twice))
     expect.assertGreater(len(notes.every(run.report, "affected_operation")[0]["items"]), 1)
 
 
 def correct_shop(folder, seed):
-    """Only sold-out orders may get the warning that they stored nothing, and those that are still in the queue."""
+    """No check fails. Only orders that are still in the queue may be in doubt."""
     draw = random.Random(seed)
     outage = OUTAGES[seed % len(OUTAGES)]
     loads = outage in ("errors", "hang", "slow") and draw.random() < 0.4
     before_ms = draw.choice([700, 3000, 3200, 3500])
     stock = 15 * before_ms // 1000 + draw.randrange(-5, 30)  # it mostly runs out in the outage
     run = Run(folder, outage, CORRECT, f"--seed={seed}", f"--before={before_ms}ms", "--after=3s",
-              f"--env=STOCK={stock}", loads=loads, lag_ms=draw.randrange(0, 600))
+              f"--env=STOCK={stock}", loads=loads, lag_ms=draw.randrange(0, 600), codes=(PASS, UNKNOWN))
     expect.assertEqual(run.named("dropped") | run.named("duplicated") | run.named("overwritten"), set())
-    warned = run.named("dropped", doubtful=True) - set(os.listdir(folder / "queue"))  # a busy worker falls behind
-    expect.assertEqual({name for name in map(run.confirmed.get, warned) if "stock" not in name}, set())
+    expect.assertLessEqual(run.named("dropped", doubtful=True), set(os.listdir(folder / "queue")))
     if outage != "destroyed":
         expect.assertEqual(run.named("lost"), set())
     return {"correct operations checked": notes.one(run.report, "operations_checked")["count"],
-            "warnings of stock": bool(warned)}
+            "correct runs that are unknown": run.code == UNKNOWN}
 
 
 def play(script, *arguments):

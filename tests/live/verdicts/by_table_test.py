@@ -195,7 +195,7 @@ class Scenarios(unittest.TestCase):
         (self.folder / "up.json").write_text(json.dumps({"homes": {"orders": {"rules": [USA]}}}))
         expect = json.loads(self.tidemark(PASS, "drill", "--cluster", "up.json", "--lose", USA, "--for", "1s", "--rpo",
                                           "2s", "--judge", "orders", "--print", "--", "true"))["expect"]
-        self.assertEqual((expect["stranded_seconds"], expect["strays"]), ({"orders": "<=2s"}, "<=0"))
+        self.assertEqual(expect["stranded_seconds"], {"orders": "<=2s"})
 
 
 if __name__ == "__main__":

@@ -108,7 +108,10 @@ class Choices(Case):
         self.assertEqual(self.sandbox(top={"sandbox": True}), (True, True))
 
     def test_mistakes_are_refused(self):
-        for options, section, word in (([], {"exec": "true", "accept": ["sandbox"]}, "no_sandbox"),
+        for options, section, word in (([], {"exec": "true", "accept": ["sandbox"]}, "overwrites"),
+                                       (["--accept", "drops@never"], {"exec": "true"}, "never"),
+                                       (["--accept", "crashes=shop"], {"exec": "true"}, "crashes"),
+                                       (["--tolerate", "some"], {"exec": "true"}, "--tolerate"),
                                        (["--sandbox", "--no-sandbox"], {"exec": "true"}, "--no-sandbox"),
                                        (["--capacity", "on"], {"exec": "true"}, "declared"),
                                        ([], {"exec": "docker run shop"}, "`sandbox: false`")):

@@ -109,7 +109,7 @@ class Lengths(Drill):
 
     def warnings(self, *options, **more):
         done = self.drill("--outages", "crash", "--json", "--out", "out", *options, **more)
-        return " ".join(line["text"] for line in json.loads(done.stdout)["remarks"] if "--routing" in line["text"])
+        return " ".join(line["text"] for line in json.loads(done.stdout)["not_tested"] if "--routing" in line["text"])
 
     def test_the_quick_default_is_named_where_it_judges_a_time(self):
         self.assertRegex(self.warnings("--failover", "9s"), "146 s.*--routing route53")

@@ -11,7 +11,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, main
-from lib.drill import PASS, UNKNOWN, WRONG
+from lib.drill import PASS, SLOW, UNKNOWN, WRONG
 from lib.stacks import QUICK, SERVICE, TABLES
 
 ERROR = 2
@@ -157,13 +157,14 @@ class EndlessStart(Drill):
 
 class SomethingWorks(Drill):
     def test_the_health_check_has_a_wrong_path(self):
-        report = self.drill(UNKNOWN, GOOD, options=["--health", "/status/404"])
+        report = self.drill(SLOW, GOOD, options=["--health", "/status/404"])
         self.shows(notes.one(report, "never_healthy", regions=[USA, EUROPE], path="/status/404"))
 
     def test_a_table_is_only_in_another_region(self):
         options = ["--regions", f"{EUROPE},{USA}", "--lose", EUROPE, "--parameters", f"AWS::Region={USA}"]
         many = plain_table(*(f"table{number}" for number in range(10, 35)))  # more than a note lists
-        report = self.drill(PASS, GOOD, "/put/table34", tables=[TABLES, self.save("t.json", many)], options=options)
+        report = self.drill(PASS, GOOD, "/put/table34", tables=[TABLES, self.save("t.json", many)],
+                            options=[*options, "--accept", "recovery"])
         self.shows(notes.one(report, "table_not_in_region", table="table34"))
 
     def test_a_right_set_up_gets_no_word(self):
@@ -171,16 +172,15 @@ class SomethingWorks(Drill):
         self.assertEqual((self.table.get("setup"), self.table["rows"][0]["setup"]), (None, []))
 
     def test_some_operations_fail(self):
-        report = self.drill(UNKNOWN, GOOD, "/put/carts", options=["--before", "2s"])
+        report = self.drill(SLOW, GOOD, "/put/carts", options=["--before", "2s"])
         self.assertEqual([note["name"] for note in notes.every(report, "early_failures")], ["GET /put/carts"])
         self.shows(notes.one(report, "early_failures"))
         self.shows(notes.one(report, "table_not_found", table="carts"))
 
     def test_writes_move_to_a_table_that_is_no_replica(self):
-        report = self.drill(PASS, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
+        report = self.drill(UNKNOWN, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
                             options=["--parameters", f"AWS::Region={USA},{EUROPE}"])
         notes.one(report, "failover_to_no_replica", table="carts", region=USA, other=EUROPE)
-        self.assertEqual(self.table["conclusion"], "warning")
 
     def test_a_drill_that_requires_no_failover_needs_no_replica(self):
         self.drill(PASS, GOOD, tables=[self.save("t.json", plain_table("orders"))], options=["--no-failover",
@@ -197,13 +197,13 @@ class Instances(Drill):
         self.assertIn(notes.one(report, "instance_crashed", region=USA)["text"][1:], self.table["rows"][0]["reason"])
         self.assertIn("port is taken", self.output)
 
-    def test_one_that_hangs_at_its_second_start_gets_a_warning(self):
-        report = self.drill(PASS, GOOD, service=self.at_second_start("sleep 600"), options=["--after", "8s"])
+    def test_one_that_hangs_at_its_second_start_fails_its_row(self):
+        report = self.drill(WRONG, GOOD, service=self.at_second_start("sleep 600"), options=["--after", "8s"])
         notes.one(report, "instance_not_back", region=USA)
-        self.assertEqual(self.table["conclusion"], "warning")
+        notes.one(report, "problem", check="crashes")
 
     def test_users_who_stay_did_not_fail_over_even_if_it_never_returns(self):
-        report = self.drill(UNKNOWN, GOOD, service=self.at_second_start("sleep 600"),
+        report = self.drill(SLOW, GOOD, service=self.at_second_start("sleep 600"),
                             options=["--routing", "policy=manual"])
         notes.one(report, "did_not_fail_over", region=USA)
 

@@ -117,7 +117,7 @@ class Drills(unittest.TestCase):
         self.assertEqual(figures["rpo_count"], len(lost) + 1)
         notes.none(self.told, "converged")
         notes.one(self.told, "table_lost", table="sessions", regions=[EUROPE])
-        notes.one(self.told, "limit_broken", about=["strays"], figure=2)
+        notes.one(self.told, "problem", check="homes", subject="orders", count=2)
 
         away = [write for write in writes[2:] if "eu-" in write["key"] and write["region"] == USA]
         self.assertEqual(homes["failover"] + homes["settling"], len(away))
@@ -146,7 +146,7 @@ class Drills(unittest.TestCase):
         notes.one(self.told, "delayed", count=places.index(USA), home=EUROPE, overwritten=1)
         self.assertIn(notes.one(self.told, "lost", count=0)["text"], self.report)
         notes.one(self.told, "overwritten", count=1)
-        notes.one(self.told, "unlimited", count=1, limit="--missing 0")
+        notes.one(self.told, "checks_passed")  # that write was stranded
 
     def test_missing_limits_overwritten_writes_too(self):
         words = [*DRILL, "--before", "500ms", "--after", "1h", "--mode", "observe", "--rpo", "0", "--missing", "0"]
@@ -158,7 +158,7 @@ class Drills(unittest.TestCase):
         limits = ["--rpo", "9999", "--takeover", "5m", "--failback", "5m"]
         text = self.tidemark(0, *DRILL, "--disk", *limits, "--print", "--", *PYTHON, "service.py")
         self.assertEqual(set(json.loads(text)["expect"]),
-                         {"strays", "rpo_count", "takeover", "failback", "failed_over", "survived"})
+                         {"checks", "rpo_count", "takeover", "failback", "failed_over", "survived"})
         (self.folder / "s.yaml").write_text(text)
         self.play(0, ["chaos", "run", "s.yaml"])
         notes.one(self.told, "passed", count=6)

@@ -101,11 +101,11 @@ class Drills(unittest.TestCase):
         xml.etree.ElementTree.parse(drill.run / "junit.xml")
 
     def test_a_row_needs_a_recovery_even_without_a_threshold(self):
-        report = self.report("stays", UNKNOWN)
+        report = self.report("stays", SLOW)
         self.assertIsNone(report["bounds"]["failover"]["at_most"])
         notes.one(report, "no_recovery", required=True)
         again = self.drills["stays"].command("chaos", "run", "out/errors/scenario.yaml", "--out", "printed")
-        self.assertEqual(again.returncode, UNKNOWN)
+        self.assertEqual(again.returncode, SLOW)
 
     def test_a_wait_on_purpose_ends_with_the_outage(self):
         report = self.report("stays on purpose", PASS)
@@ -131,9 +131,9 @@ class Drills(unittest.TestCase):
         notes.one(self.report("reads", PASS), "losses_untested")
         self.assertEqual(notes.doubts(self.report("reads, with an RPO", UNKNOWN), "stranded_seconds"), ["only_reads"])
 
-    def test_a_journal_that_disagrees_gives_a_warning(self):
-        report = self.report("lies", PASS)
-        self.assertEqual(report["conclusion"], "warning")
+    def test_a_journal_that_disagrees_makes_drops_unknown(self):
+        report = self.report("lies", UNKNOWN)
+        notes.one(report, "problem_unknown", check="drops")
         self.assertGreater(notes.one(report, "operations_contradicted")["count"], 0)
         notes.one(report, "writes_did_not_move", region=USA, table="orders")
 

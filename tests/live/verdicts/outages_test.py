@@ -31,6 +31,7 @@ from lib.refusals import expect_refusal
 from lib.sandbox import guarded, require_namespaces
 
 OUTAGES = "crash destroyed hang dns errors slow isolated lagging".split()
+CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "triggers", "homes", "crashes", "check"]
 MUST_MOVE = "crash destroyed hang dns lagging".split()
 APP = Path(ROOT, "docs/examples/payments")
 SHOP = Path(ROOT, screenshots.SHOP)
@@ -136,7 +137,8 @@ class Options(Case):
     def test_each_outage_is_a_scenario_with_its_own_thresholds(self):
         scenarios = self.printed("--tables", "tables.yaml", "--cluster", "homes.yaml", "--rpo", "60s", "--failover",
                                  "30s", "--takeover", "1s")
-        for key, names in {"failover": OUTAGES, "survived": OUTAGES, "strays": OUTAGES, "failed_over": MUST_MOVE,
+        for key, names in {"failover": OUTAGES, "survived": OUTAGES, "checks": OUTAGES, "tolerate": ["errors"],
+                           "failed_over": MUST_MOVE,
                            "takeover": MUST_MOVE, "stranded_seconds": ["crash"], "rpo_seconds": ["destroyed"]}.items():
             self.assertEqual([name for name, scenario in scenarios.items() if key in scenario["expect"]], names, key)
         for name, scenario in scenarios.items():
@@ -148,7 +150,7 @@ class Options(Case):
     def test_the_tables_give_the_regions_and_a_strong_one_must_leave_an_isolated_region(self):
         scenario = self.printed("--tables", "strong.yaml", "--cluster", "homes.yaml", "--lose", EUROPE)["isolated"]
         self.assertEqual((scenario["cluster"]["regions"], scenario["cluster"]["witness"]), ([EUROPE, USA], "us-east-2"))
-        self.assertEqual(scenario["expect"], {"failed_over": True, "survived": True})
+        self.assertEqual(scenario["expect"], {"checks": CHECKS, "failed_over": True, "survived": True})
         self.assertEqual(scenario["phases"][0]["until"], {"served": True, "regions": [EUROPE], "timeout": "60s"})
         self.assertEqual(scenario["phases"][2]["for"], "20s")
 
@@ -352,7 +354,7 @@ class Checks(Case):
         (self.folder / "said").write_bytes(b"\xff" * 5000 + f"\n{HOSTILE}\n".encode())
         row = self.drill(1, "crash", *SHORT, "--check", "cat said; exit 9", "--", *WRITE)["crash"]
         words, out = HOSTILE.partition(" \x1b")[0], self.folder / "out"
-        self.assertIn("sandbox", " ".join(row["warnings"]))
+        self.assertIn("connects_untested", row["not_tested"])
         self.assertIn(words, self.done.stdout)
         self.assertNotIn("\x1b", self.done.stdout)
         for name in "summary.md", "outages.json", "junit.xml", "report.html", "crash/junit.xml", "crash/report.html":
@@ -381,7 +383,7 @@ class Examples(Case):
             self.assertAlmostEqual(notes.one(notes.of_run(run), "operation_name", name="charge")["count"], len(waits),
                                    delta=1, msg=name)
             self.assertGreater(len(waits), 150, name)  # ten a second, also during the outage
-            self.assertEqual(row["warnings"], [], name)
+            self.assertEqual({check["result"] for check in row["checks"].values()}, {"passed"}, name)
             self.assertIn(f"Unpaid: {row['figures']['missing']}.", (run / "check.log").read_text())
 
     @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")

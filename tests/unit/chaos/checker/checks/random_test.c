@@ -19,7 +19,7 @@
     "expect: {checks: [recovery, rpo, overwrites, duplicates, drops, triggers, homes, crashes, "   \
     "check], failed_over: true%s%s, accept: [%s]}\n"
 
-enum { SEEDS = 200, CALM = 6, DURING = 7, AFTER = 4, HOME = 0, STANDBY = 1 };
+enum { SEEDS = 200, CALM = 6, DURING = 7, AFTER = 5, HOME = 0, STANDBY = 1 };
 
 enum style { RETRIES, FAILS_CONDITIONS, HAS_WORKER, VARIES, ONLY_READS, STYLE_COUNT };
 enum outage { CRASH, DESTROYED, ERRORS, OUTAGE_COUNT };
@@ -119,7 +119,8 @@ static void work(struct program *program, uint8_t region, bool is_calm, bool has
         const struct journal_id id = {.id.at = {program->id}};
         refused->row.kind = OP_PUT_ITEM;
         refused->row.ids = (struct journal_ids){
-            arena_copy(&program->replicas->evidence.arena, &id, sizeof(id)), .count = 1};
+            arena_copy(&program->replicas->evidence.arena, &id, sizeof(id)),
+            .count = rng_one_in(&program->rng, 2)}; /* a stock's counter has no id */
         refused->tail.head.error = API_CONDITION_FAILED;
     } else {
         for (uint32_t key = 0; key < items; key++)
@@ -220,7 +221,7 @@ static void play_return(struct program *program)
     }
     for (uint32_t i = 0; i < AFTER; i++) {
         replicate(program);
-        if (program->mistake == BREAKS_AFTERWARDS && i >= AFTER - 2)
+        if (program->mistake == BREAKS_AFTERWARDS && i >= 1)
             fail_in_home(program);
         else
             work(program, HOME, false, false);

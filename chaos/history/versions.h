@@ -70,8 +70,9 @@ struct versions_entry {
     uint32_t twin;  /* another version that its call made */
     uint8_t mode;
     bool named, deletion;
-    bool told;    /* the door has given the response that names it, if only to the table loader */
-    bool guessed; /* calls.h: a try with another body may as well be its maker */
+    bool unchanged; /* its response said that it has the content of the version that it replaced */
+    bool told;      /* the door has given the response that names it, if only to the table loader */
+    bool guessed;   /* calls.h: a try with another body may as well be its maker */
     bool call_succeeded; /* calls.h: some try of its call may have been acknowledged */
     bool kept;           /* judged: the item's last version is this one or descends from it */
 };

@@ -217,6 +217,7 @@ static struct batch *write_changes(struct region *region, struct transaction *tr
             record.kind = RECORD_PUT;
             record.item = change->item;
         }
+        op->keys[i].unchanged = bytes_equal(exists ? stored.item : BYTES_NONE, record.item);
         batch = turn_to(region, transaction, batch, write_partition(lane));
         write_add(region, batch, lane, exists ? &stored : NULL, &record,
                   ahead ? hlc_tick(&region->hlc, region->wall_ms, stored.version.hlc) : time);

@@ -25,6 +25,7 @@ static struct batch *write_change(struct region *region, struct lane *lane, stru
         record.kind = RECORD_PUT;
         record.item = change->item;
     }
+    key->unchanged = bytes_equal(stored ? stored->item : BYTES_NONE, record.item);
     struct batch *batch = batch_begin(region, write_partition(lane), NULL, NULL);
     write_add(region, batch, lane, stored, &record,
               hlc_tick(&region->hlc, region->wall_ms, stored ? stored->version.hlc : 0));

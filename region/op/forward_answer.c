@@ -27,7 +27,8 @@ enum {
     KEY_FOUND = 1 << 3,
     KEY_DELETED = 1 << 4,
     KEY_UNPROCESSED = 1 << 5,
-    KEY_CLAIMED = 1 << 6
+    KEY_CLAIMED = 1 << 6,
+    KEY_UNCHANGED = 1 << 7 /* earlier releases ignore it */
 };
 enum { CHARGE_VECTOR = 2 };
 
@@ -49,7 +50,8 @@ static void append_key(const struct op_key *key, struct buf *to)
     buf_append_u8(
         to,
         (uint8_t)(key->effect | (found ? KEY_FOUND : 0) | (key->found_deleted ? KEY_DELETED : 0) |
-                  (key->unprocessed ? KEY_UNPROCESSED : 0) | (key->claimed ? KEY_CLAIMED : 0)));
+                  (key->unprocessed ? KEY_UNPROCESSED : 0) | (key->claimed ? KEY_CLAIMED : 0) |
+                  (key->unchanged ? KEY_UNCHANGED : 0)));
     if (found)
         version_encode(key->found, to);
     if (op_effect_writes(key->effect)) {
@@ -165,6 +167,7 @@ static bool take_key(struct bytes *from, const struct op *op, struct answered_ke
     key->found_deleted = flags & KEY_DELETED;
     key->unprocessed = flags & KEY_UNPROCESSED;
     key->claimed = flags & KEY_CLAIMED;
+    key->unchanged = flags & KEY_UNCHANGED;
     if (key->effect >= OP_EFFECT_COUNT || key->effect == OP_EFFECT_CHECK ||
         (flags & KEY_FOUND ? !take_version(from, &key->found) : key->found_deleted))
         return false;

@@ -134,6 +134,7 @@ struct op_key {
     /* Set by the region core, through op_key_found and op_key_wrote: */
     enum op_effect effect;
     bool found_deleted;     /* `found` is the version of a deletion */
+    bool unchanged;         /* PUT and DELETE: the item's content is as it was before */
     uint16_t home;          /* of a write, by the home rules; 0: none */
     struct version found;   /* what the key held before; VERSION_NONE: no row */
     struct version version; /* PUT and DELETE: the new version */

@@ -196,6 +196,7 @@ void strong_execute(struct strong_call *call, const struct record *stored, struc
     op_key_found(&op->keys[call->index], stored);
     op_execute_key(op, call->index, stored ? stored->item : BYTES_NONE, &change);
     op_key_wrote(&op->keys[call->index], version, change.item);
+    op->keys[call->index].unchanged = bytes_equal(stored ? stored->item : BYTES_NONE, change.item);
     call->executed = true;
 }
 

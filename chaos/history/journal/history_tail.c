@@ -69,6 +69,7 @@ static void note_written(const struct request *request, const struct tail_item *
         return;
     }
     entry->named = true;
+    entry->unchanged = reported->unchanged;
     entry->op = index;
     entry->made_ns = request->row->end_ns;
     entry->parent = (uint32_t)op->value;

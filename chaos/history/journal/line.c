@@ -139,6 +139,7 @@ static void write_item(struct buf *to, const struct line_item *listed, enum qual
     write_version(to, "version", "epoch", item->version);
     write_version(to, "found", "found_epoch", item->found);
     write_flag(to, "found_deleted", item->found_deleted);
+    write_flag(to, "unchanged", item->unchanged);
     write_number(to, "bytes", item->size);
     if (item->error != API_OK)
         write_text(to, "error", bytes_text(api_error_name(item->error)));
@@ -386,6 +387,7 @@ static bool read_item(struct object object, struct tail_item *ret)
     ret->version = get_version(&object, "version", "epoch");
     ret->found = get_version(&object, "found", "found_epoch");
     ret->found_deleted = get(&object, "found_deleted", JSON_TRUE) != NULL;
+    ret->unchanged = get(&object, "unchanged", JSON_TRUE) != NULL;
     ret->size = (uint32_t)get_number(&object, "bytes", ITEM_SIZE_MAX);
     ret->error = get_error(&object);
     ret->unknown = get(&object, "unknown", JSON_TRUE) != NULL;

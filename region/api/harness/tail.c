@@ -118,6 +118,7 @@ static struct tail_item item_of(struct op *op, const struct op_key *key, enum op
     item.found = key->found;
     item.found_deleted = key->found_deleted;
     if (op_effect_writes(key->effect)) {
+        item.unchanged = key->unchanged;
         item.version =
             planted(PLANT_TAIL_STALE) && !version_is_none(key->found) ? key->found : key->version;
         item.size = op_key_is_forwarded(op, index) ? op->routes[index].written_size

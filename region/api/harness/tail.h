@@ -47,6 +47,7 @@ struct tail_item {
     uint32_t digest;    /* of a write in a batch: tail_digest; 0 in a row of an older journal */
     enum op_effect effect;
     bool found_deleted;
+    bool unchanged;                /* as in struct op_key; false in a row of an older journal */
     struct version found, version; /* as in struct op_key */
     uint32_t size;                 /* PUT: of the new item, as AWS counts it */
     /* BatchExecuteStatement: the error of this item's statement, and whether it may have been

@@ -21,7 +21,8 @@ enum {
     ITEM_CONDITIONAL = 1 << 9,
     ITEM_DIGEST = 1 << 10,
     ITEM_HOME = 1 << 11,
-    ITEM_FLAGS = (1 << 12) - 1
+    ITEM_UNCHANGED = 1 << 12,
+    ITEM_FLAGS = (1 << 13) - 1
 };
 enum {
     HEAD_HAS_ITEMS = 1 << 0,
@@ -44,7 +45,8 @@ static void append_item(const struct tail_item *item, struct buf *to)
         to, item->effect | (found ? ITEM_FOUND : 0) | (item->found_deleted ? ITEM_DELETED : 0) |
                 (item->error != API_OK ? ITEM_FAILED : 0) | (item->unknown ? ITEM_UNKNOWN : 0) |
                 item->action << ITEM_ACTION_SHIFT | (item->conditional ? ITEM_CONDITIONAL : 0) |
-                (item->digest != 0 ? ITEM_DIGEST : 0) | (item->home != 0 ? ITEM_HOME : 0));
+                (item->digest != 0 ? ITEM_DIGEST : 0) | (item->home != 0 ? ITEM_HOME : 0) |
+                (item->unchanged ? ITEM_UNCHANGED : 0));
     if (found)
         version_encode(item->found, to);
     if (op_effect_writes(item->effect)) {
@@ -115,7 +117,7 @@ bool tail_item_check(const struct tail_item *item)
     bool writes = op_effect_writes(item->effect), found = !version_is_none(item->found);
     return item->effect < OP_EFFECT_COUNT && writes != version_is_none(item->version) &&
            (found ? writes || item->effect == OP_EFFECT_READ : !item->found_deleted) &&
-           (item->size == 0 || item->effect == OP_EFFECT_PUT) &&
+           (item->size == 0 || item->effect == OP_EFFECT_PUT) && (!item->unchanged || writes) &&
            (!item->unknown || item->error != API_OK) &&
            ((!item->conditional && item->digest == 0) || item->action != TAIL_ACTION_NONE) &&
            item->paths.len % TAIL_PATH_LEN == 0 &&
@@ -132,6 +134,7 @@ static bool take_item(struct bytes *from, struct tail_item *ret)
         return false;
     ret->effect = (enum op_effect)(flags & ITEM_EFFECT);
     ret->found_deleted = flags & ITEM_DELETED;
+    ret->unchanged = flags & ITEM_UNCHANGED;
     if ((flags & ITEM_FOUND) && (!version_decode(from, &ret->found) || version_is_none(ret->found)))
         return false;
     if (op_effect_writes(ret->effect) &&

@@ -15,6 +15,20 @@ struct moment { /* sorted by all of its members, in this order */
     uint32_t op;      /* of a try */
 };
 
+enum { TWINS_MAX = 64 }; /* the versions of one call that are compared in pairs */
+
+struct repeat {
+    uint64_t start_ns; /* the items of one request have calls of their own, which share it */
+    uint16_t table;
+    uint8_t kind; /* enum repeat_kind */
+};
+
+/* A version's place in the tree of parents. Its descendants enter between its two numbers. */
+struct descent {
+    uint32_t enter, leave, root;
+    uint32_t child, sibling;
+};
+
 struct joining {
     struct calls *calls;
     struct versions *versions;
@@ -23,6 +37,10 @@ struct joining {
     bool *troubled;   /* by item: a write of it got no response */
     struct moment *moments;
     size_t count;
+    struct descent *descents; /* by version */
+    bool *mixed;              /* by item: writes with different bodies may have changed it */
+    struct repeat *repeats;
+    uint32_t repeat_count, repeat_cap;
 };
 
 static int moment_order(const void *a, const void *b)
@@ -293,48 +311,165 @@ static void acknowledge(struct joining *joining, struct call *call)
         entries[call->version].acked = call->acked;
 }
 
-static uint32_t count_distinct(uint64_t *starts, uint32_t count)
-{
-    uint32_t distinct = 0;
-    numbers_sort(starts, count);
-    for (uint32_t i = 0; i < count; i++)
-        distinct += i == 0 || starts[i] != starts[i - 1];
-    return distinct;
-}
+/* ---- Repeats ---- */
 
-/* Records whether a repeat went to the Region of its earlier try. */
-static void place_repeat(const struct joining *joining, uint32_t earlier, uint32_t repeat)
+/* Numbers the versions depth first, so that a test for descent takes constant time. */
+static void number_descents(struct joining *joining)
 {
-    bool same = joining->ops[earlier].region == joining->ops[repeat].region;
-    joining->calls->repeated_in_region |= same;
-    joining->calls->repeated_elsewhere |= !same;
-}
-
-/* The items of one request have calls of their own, which begin at the same time. `hiding` is by
- * item, or NULL: the calls count too that may have left a further version below an unnamed one. */
-static uint32_t count_repeated(const struct joining *joining, const bool *hiding)
-{
-    const struct calls *calls = joining->calls;
-    uint64_t *starts cleanup(array_free) = xcalloc(calls->count, sizeof(*starts));
-    uint32_t count = 0;
-    for (uint32_t i = 0; i < calls->count; i++) {
-        const struct call *call = &calls->at[i];
-        const struct versions_entry *made = &joining->versions->at[call->version];
-        if (made->twin != 0 || (hiding != NULL && hiding[joining->ops[call->last].key] &&
-                                call->unanswered + made->named > 1)) {
-            starts[count++] = call->began_ns;
-            place_repeat(joining, call->first, call->last);
-        }
+    const struct versions_entry *entries = joining->versions->at;
+    struct descent *all = joining->descents;
+    for (uint32_t i = 1; i < joining->versions->count; i++) {
+        all[i].sibling = all[entries[i].parent].child;
+        all[entries[i].parent].child = i;
     }
-    return count_distinct(starts, count);
+    for (uint32_t at = 0, number = 0; at != 0 || all[0].child != 0;) {
+        const uint32_t child = all[at].child;
+        if (child != 0) {
+            all[at].child = all[child].sibling;
+            all[child].enter = ++number;
+            all[child].root = at == 0 ? child : all[at].root;
+        } else {
+            all[at].leave = number;
+        }
+        at = child != 0 ? child : entries[at].parent;
+    }
 }
 
-static bool changes_nothing(const struct versions *versions, const struct history_op *op)
+static void mark_mixed(struct joining *joining)
 {
+    const struct history_op *ops = joining->ops;
+    uint32_t *lasts cleanup(array_free) = xcalloc(joining->versions->item_count, sizeof(*lasts));
+    for (uint32_t i = 0; i < joining->calls->history->count; i++) {
+        if (!is_try(&ops[i]) || (ops[i].written == 0 && !is_untraced(&ops[i])))
+            continue;
+        const uint32_t last = lasts[ops[i].key];
+        joining->mixed[ops[i].key] |= last != 0 && ops[last - 1].digest != ops[i].digest &&
+                                      !history_is_repeat(&ops[last - 1], &ops[i]);
+        lasts[ops[i].key] = i + 1;
+    }
+}
+
+/* Whether the version is known to have the content of its parent. An older journal lacks
+ * `unchanged`, but shows it by an update's paths, or by a put on top of an equal one. */
+static bool is_unchanged(const struct joining *joining, uint32_t version)
+{
+    const struct versions *versions = joining->versions;
+    const struct versions_entry *entry = &versions->at[version];
+    if (!entry->named || entry->unchanged)
+        return entry->unchanged;
+    const struct history_op *op = &joining->ops[entry->op];
+    const uint32_t before = entry->parent != 0 ? versions->at[entry->parent].maker : VERSIONS_NO_OP;
+    if (op->action == HISTORY_ACTION_REPLACES)
+        return before != VERSIONS_NO_OP && op->digest != 0 &&
+               joining->ops[before].digest == op->digest;
     for (uint32_t i = 0; op->paths != 0 && i < versions->paths[op->paths].count; i++)
         if (versions->paths[op->paths].at[i].change != VERSIONS_UNCHANGED)
             return false;
     return op->paths != 0;
+}
+
+/* Whether the write may change its item even right after itself, as an ADD does. */
+static bool may_build(const struct versions *versions, const struct history_op *op)
+{
+    for (uint32_t i = 0; op->paths != 0 && i < versions->paths[op->paths].count; i++)
+        if (versions->paths[op->paths].at[i].method == VERSIONS_BUILDS)
+            return true;
+    return op->action == HISTORY_ACTION_UPDATES && op->paths == 0;
+}
+
+/* Says whether the `later` version stands on the `first`. No response has named the parent of an
+ * unnamed version, but a Region has had its own earlier writes. */
+static enum repeat_kind judge_descent(const struct joining *joining, uint32_t first, uint32_t later)
+{
+    const struct versions *versions = joining->versions;
+    const struct descent *a = &joining->descents[first], *b = &joining->descents[later];
+    const struct versions_entry *root = &versions->at[b->root], *made = &versions->at[first];
+    if ((a->enter < b->enter && b->enter <= a->leave) ||
+        !(versions->tables[versions->items[made->item].table].modes & VERSIONS_EVENTUAL))
+        return REPEAT_CERTAIN;
+    if (root->named || version_compare(root->version, made->version) < 0)
+        return REPEAT_NONE;
+    return root->version.origin == made->version.origin &&
+                   version_epoch(root->version.seq) == version_epoch(made->version.seq)
+               ? REPEAT_CERTAIN
+               : REPEAT_DOUBTFUL;
+}
+
+/* Judges two versions that one body has made. `builds`: as may_build, of that body. */
+static enum repeat_kind judge_pair(const struct joining *joining, uint32_t a, uint32_t b,
+                                   bool builds)
+{
+    const struct versions_entry *entries = joining->versions->at;
+    const bool in_order = version_compare(entries[a].version, entries[b].version) < 0;
+    const uint32_t first = in_order ? a : b, later = in_order ? b : a;
+    if (is_unchanged(joining, first) || is_unchanged(joining, later))
+        return REPEAT_NONE;
+    const enum repeat_kind descent = judge_descent(joining, first, later);
+    /* A body that has changed the item right after itself has also changed it the first time. */
+    if (descent == REPEAT_NONE ||
+        (entries[later].named &&
+         (entries[first].named || entries[later].parent == first || builds)))
+        return descent;
+    return builds || joining->mixed[entries[first].item] ? REPEAT_DOUBTFUL : REPEAT_NONE;
+}
+
+/* `hiding`: the item has an unnamed version, below which a further one may lie unseen. */
+static enum repeat_kind judge_call(const struct joining *joining, const struct call *call,
+                                   bool hiding)
+{
+    const struct versions_entry *entries = joining->versions->at;
+    uint32_t changes[TWINS_MAX], count = 0, unnamed = 0;
+    bool builds = may_build(joining->versions, &joining->ops[call->last]), cut = false;
+    for (uint32_t i = call->version; i != 0; i = entries[i].twin) {
+        unnamed += !entries[i].named;
+        if (entries[i].named)
+            builds = may_build(joining->versions, &joining->ops[entries[i].op]);
+        if (is_unchanged(joining, i))
+            continue;
+        cut |= count == TWINS_MAX;
+        if (!cut)
+            changes[count++] = i;
+    }
+    const uint32_t unseen = hiding && call->unanswered > unnamed ? call->unanswered - unnamed : 0;
+    const bool may_recur = builds || joining->mixed[joining->ops[call->last].key];
+    enum repeat_kind kind =
+        cut || (unseen > 0 && unseen + count > 1 && may_recur) ? REPEAT_DOUBTFUL : REPEAT_NONE;
+    for (uint32_t i = 1; i < count && kind != REPEAT_CERTAIN; i++)
+        for (uint32_t j = 0; j < i; j++) {
+            const enum repeat_kind pair = judge_pair(joining, changes[i], changes[j], builds);
+            kind = pair < kind ? pair : kind;
+        }
+    return kind;
+}
+
+/* Notes that the try `repeat` has repeated the request of the try `earlier`. */
+static void note_repeat(struct joining *joining, enum repeat_kind kind, uint32_t earlier,
+                        uint32_t repeat)
+{
+    struct calls *calls = joining->calls;
+    const struct history_op *first = &joining->ops[earlier];
+    if (kind == REPEAT_NONE)
+        return;
+    if (kind == REPEAT_CERTAIN && calls->first_repeated == 0)
+        calls->first_repeated = repeat;
+    calls->repeated_in_region |= first->region == joining->ops[repeat].region;
+    calls->repeated_elsewhere |= first->region != joining->ops[repeat].region;
+    *array_add(joining->repeats, joining->repeat_count, joining->repeat_cap) =
+        (struct repeat){first->invoke_ns, first->table, (uint8_t)kind};
+}
+
+static void find_repeated_calls(struct joining *joining)
+{
+    const struct versions *versions = joining->versions;
+    const struct calls *calls = joining->calls;
+    bool *hiding cleanup(array_free) = xcalloc(versions->item_count, sizeof(*hiding));
+    for (uint32_t i = 1; i < versions->count; i++)
+        hiding[versions->at[i].item] |=
+            !versions->at[i].named && versions->at[i].maker != VERSIONS_NO_OP;
+    for (const struct call *call = calls->at; call != NULL && call < calls->at + calls->count;
+         call++)
+        note_repeat(joining, judge_call(joining, call, hiding[joining->ops[call->last].key]),
+                    call->first, call->last);
 }
 
 static bool has_updated(const struct history_op *op)
@@ -385,9 +520,9 @@ static bool is_routine(const struct joining *joining, size_t first)
 /* A program may send a whole batch again that was served in part. Each of its writes was answered,
  * so they stay calls of their own. An equal body may also be a new write, if it is routine or the
  * failed items were written meanwhile. This takes `troubled` for the items of such batches. */
-static void count_repeated_batches(struct joining *joining)
+static void find_repeated_batches(struct joining *joining)
 {
-    struct calls *calls = joining->calls;
+    const struct calls *calls = joining->calls;
     const struct history_op *ops = joining->ops;
     const struct moment *moments = joining->moments;
     joining->count = 0;
@@ -401,32 +536,23 @@ static void count_repeated_batches(struct joining *joining)
                 (struct moment){op->key, op->digest, op->invoke_ns, .op = i};
     }
     sort_moments(joining);
-    uint64_t *starts cleanup(array_free) = xcalloc(joining->count, sizeof(*starts));
     uint64_t *completed_ns cleanup(array_free) =
         joining->count == 0 ? NULL : list_completions(joining);
-    uint32_t count = 0, unsure = 0; /* the unsure ones lie at the end of `starts` */
     bool counted = false, routine = false;
     for (size_t i = 1; i < joining->count; i++) {
         if (i == 1 || !are_alike(&moments[i - 2], &moments[i - 1]))
             routine = is_routine(joining, i - 1);
-        const struct history_op *before = &ops[moments[i - 1].op];
-        bool again = are_alike(&moments[i - 1], &moments[i]) && is_incomplete(before) &&
-                     !changes_nothing(joining->versions, &ops[moments[i].op]) &&
-                     moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS;
-        bool counts = again && !counted && joining->firsts[moments[i].op] == 0;
-        if (counts)
-            place_repeat(joining, moments[i - 1].op, moments[i].op);
-        if (counts && (routine || completed_ns[moments[i - 1].op] < moments[i].at_ns)) {
-            starts[joining->count - ++unsure] = before->invoke_ns;
-        } else if (counts) {
-            if (calls->repeated + count == 0)
-                calls->first_repeated = moments[i].op;
-            starts[count++] = before->invoke_ns;
-        }
-        counted = again;
+        const struct history_op *before = &ops[moments[i - 1].op], *op = &ops[moments[i].op];
+        enum repeat_kind kind = REPEAT_NONE;
+        if (are_alike(&moments[i - 1], &moments[i]) && is_incomplete(before) &&
+            moments[i].at_ns <= before->return_ns + RTO_BACKOFF_NS)
+            kind = judge_pair(joining, (uint32_t)before->written, (uint32_t)op->written, true);
+        if (kind != REPEAT_NONE && (routine || completed_ns[moments[i - 1].op] < moments[i].at_ns))
+            kind = REPEAT_DOUBTFUL;
+        if (!counted && joining->firsts[moments[i].op] == 0)
+            note_repeat(joining, kind, moments[i - 1].op, moments[i].op);
+        counted = kind != REPEAT_NONE;
     }
-    calls->repeated += count_distinct(starts, count);
-    calls->perhaps_repeated += count_distinct(starts + joining->count - unsure, unsure);
 }
 
 /* Whether it changed its item, and the program may have sent it again as `next`. */
@@ -435,6 +561,7 @@ static bool may_be_resent(const struct joining *joining, uint32_t op, const stru
     const struct history_op *sent = &joining->ops[op];
     const struct call call = calls_of(joining->calls, op);
     if (call.last != op || call.version == 0 || joining->versions->at[call.version].twin != 0 ||
+        is_unchanged(joining, call.version) || is_unchanged(joining, (uint32_t)next->written) ||
         next->invoke_ns > sent->return_ns + RTO_BACKOFF_NS)
         return false;
     return sent->outcome == HISTORY_INFO ||
@@ -443,7 +570,7 @@ static bool may_be_resent(const struct joining *joining, uint32_t op, const stru
 }
 
 /* A retry may have another body, as with a new timestamp. It then looks like a new write. */
-static uint32_t count_perhaps_resent(struct joining *joining)
+static void find_other_bodies(struct joining *joining)
 {
     const struct moment *moments = joining->moments;
     joining->count = 0;
@@ -455,19 +582,14 @@ static uint32_t count_perhaps_resent(struct joining *joining)
                 op->key, (uint64_t)op->kind << 8 | op->action, op->invoke_ns, .op = i};
     }
     sort_moments(joining);
-    uint64_t *starts cleanup(array_free) = xcalloc(joining->count, sizeof(*starts));
-    uint32_t count = 0;
     for (size_t i = 1; i < joining->count; i++)
         if (are_alike(&moments[i - 1], &moments[i]) &&
-            may_be_resent(joining, moments[i - 1].op, &joining->ops[moments[i].op])) {
-            starts[count++] = moments[i - 1].at_ns;
-            place_repeat(joining, moments[i - 1].op, moments[i].op);
-        }
-    return count_distinct(starts, count);
+            may_be_resent(joining, moments[i - 1].op, &joining->ops[moments[i].op]))
+            note_repeat(joining, REPEAT_OTHER_BODY, moments[i - 1].op, moments[i].op);
 }
 
-/* Counts the writes whose response may not have been read, and whose body was then sent again. */
-static uint32_t count_resent_after_reset(struct joining *joining)
+/* Finds the writes whose response may not have been read, and whose body was then sent again. */
+static void find_resent_after_reset(struct joining *joining)
 {
     const struct history_op *ops = joining->ops;
     const struct moment *moments = joining->moments;
@@ -480,16 +602,45 @@ static uint32_t count_resent_after_reset(struct joining *joining)
                 (struct moment){ops[i].key, ops[i].digest, ops[i].invoke_ns, .op = i};
     }
     sort_moments(joining);
-    uint32_t count = 0;
     for (size_t i = 1; i < joining->count; i++) {
         const struct history_op *sent = &ops[moments[i - 1].op];
         if (are_alike(&moments[i - 1], &moments[i]) && sent->maybe_read &&
-            sent->outcome == HISTORY_OK && moments[i].at_ns <= sent->return_ns + RTO_BACKOFF_NS) {
-            count++;
-            place_repeat(joining, moments[i - 1].op, moments[i].op);
-        }
+            sent->outcome == HISTORY_OK && moments[i].at_ns <= sent->return_ns + RTO_BACKOFF_NS &&
+            judge_pair(joining, (uint32_t)sent->written, (uint32_t)ops[moments[i].op].written,
+                       true) != REPEAT_NONE)
+            note_repeat(joining, REPEAT_DOUBTFUL, moments[i - 1].op, moments[i].op);
     }
-    return count;
+}
+
+static int repeat_order(const void *a, const void *b)
+{
+    const struct repeat *x = a, *y = b;
+    return x->start_ns != y->start_ns ? numbers_order(x->start_ns, y->start_ns)
+                                      : numbers_order(x->kind, y->kind);
+}
+
+/* Counts each request by its surest repeat: once in all, and once in each of its tables. */
+static void count_repeats(struct joining *joining)
+{
+    struct calls *calls = joining->calls;
+    const uint32_t table_count = joining->versions->name_count + 1;
+    uint32_t *counted cleanup(array_free) = xcalloc(table_count, sizeof(*counted));
+    calls->table_repeats = xcalloc(table_count, sizeof(*calls->table_repeats));
+    if (joining->repeat_count > 0)
+        qsort(joining->repeats, joining->repeat_count, sizeof(*joining->repeats), repeat_order);
+    for (uint32_t i = 0, request = 0; i < joining->repeat_count; i++) {
+        const struct repeat *repeat = &joining->repeats[i];
+        if (i == 0 || repeat->start_ns != repeat[-1].start_ns) {
+            request++;
+            calls->repeated += repeat->kind == REPEAT_CERTAIN;
+            calls->perhaps_repeated += repeat->kind != REPEAT_CERTAIN;
+        }
+        if (counted[repeat->table] == request)
+            continue;
+        counted[repeat->table] = request;
+        calls->table_repeats[repeat->table].certain += repeat->kind == REPEAT_CERTAIN;
+        calls->table_repeats[repeat->table].doubtful += repeat->kind == REPEAT_DOUBTFUL;
+    }
 }
 
 /* ---- All ---- */
@@ -526,18 +677,16 @@ void calls_init(struct calls *calls, const struct history *history, struct versi
     give_versions(&joining);
     for (uint32_t i = 0; i < calls->count; i++)
         acknowledge(&joining, &calls->at[i]);
-    bool *hiding = arena_calloc(&scratch, versions->item_count, sizeof(*hiding));
-    for (uint32_t i = 1; i < versions->count; i++)
-        hiding[versions->at[i].item] |=
-            !versions->at[i].named && versions->at[i].maker != VERSIONS_NO_OP;
-    calls->repeated = count_repeated(&joining, NULL);
-    for (uint32_t i = calls->count; i-- > 0;)
-        if (versions->at[calls->at[i].version].twin != 0)
-            calls->first_repeated = calls->at[i].last;
-    calls->perhaps_repeated = count_repeated(&joining, hiding) - calls->repeated;
-    count_repeated_batches(&joining);
-    calls->perhaps_repeated += count_perhaps_resent(&joining);
-    calls->perhaps_repeated += count_resent_after_reset(&joining);
+    joining.descents = arena_calloc(&scratch, versions->count, sizeof(*joining.descents));
+    joining.mixed = arena_calloc(&scratch, versions->item_count, sizeof(*joining.mixed));
+    number_descents(&joining);
+    mark_mixed(&joining);
+    find_repeated_calls(&joining);
+    find_repeated_batches(&joining);
+    find_other_bodies(&joining);
+    find_resent_after_reset(&joining);
+    count_repeats(&joining);
+    free(joining.repeats);
 }
 
 void calls_deinit(struct calls *calls)
@@ -545,6 +694,7 @@ void calls_deinit(struct calls *calls)
     free(calls->at);
     free(calls->numbers);
     free(calls->ends_ns);
+    free(calls->table_repeats);
     *calls = (struct calls){0};
 }
 

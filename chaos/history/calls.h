@@ -24,6 +24,20 @@ struct call {
     bool unseen;               /* it is acknowledged, and nobody has seen its version */
 };
 
+/* A request is repeated if it took effect twice, the second time on top of the first, and changed
+ * the item's content each time. */
+enum repeat_kind {
+    REPEAT_CERTAIN,
+    REPEAT_DOUBTFUL,   /* the journal cannot tell */
+    REPEAT_OTHER_BODY, /* a different request followed, which the program may have meant as a retry
+                        */
+    REPEAT_NONE
+};
+
+struct repeat_counts { /* of requests */
+    uint32_t certain, doubtful;
+};
+
 struct calls {
     const struct history *history;
     struct call *at;
@@ -31,9 +45,10 @@ struct calls {
     uint32_t *numbers; /* by operation: 1 + its index in `at`; 0: a call of one answered try */
     uint64_t *ends_ns; /* by unnamed version: the last end of the calls that may have made it */
     uint32_t by_retry; /* calls that a try without a version has acknowledged */
-    uint32_t repeated; /* requests that changed an item again when they were sent again */
-    uint32_t first_repeated;   /* a try of the first of them */
-    uint32_t perhaps_repeated; /* others: a version may be hidden, or a retry have another body */
+    struct repeat_counts *table_repeats; /* by history_op.table */
+    uint32_t repeated;                   /* requests, over all tables */
+    uint32_t first_repeated;             /* a try of the first of them */
+    uint32_t perhaps_repeated; /* others: the doubtful ones, and those with another body */
     bool repeats_unknown;      /* the journal is too old to show a program's own retries */
     /* Where any of these repeats went: to the Region of the earlier try, or to another. */
     bool repeated_in_region, repeated_elsewhere;

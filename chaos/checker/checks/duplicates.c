@@ -3,10 +3,42 @@
  * usual. */
 
 #include "chaos/checker/checks/checks.h"
+#include "chaos/history/calls.h"
+
+static void add_repeats(struct check_finding *finding, const char *table,
+                        struct repeat_counts counts)
+{
+    const bool doubtful = counts.certain == 0;
+    const uint32_t count = doubtful ? counts.doubtful : counts.certain;
+    if (count == 0)
+        return;
+    const char *text = outcome_text(finding->outcome, "%s%s changed an item of table %s twice.",
+                                    doubtful ? "Perhaps " : "",
+                                    text_counted(count, "retried request").text, table);
+    check_add(finding,
+              (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count, text,
+                                     "Give the write a condition that fails once it has taken "
+                                     "effect, such as on a version or on the request's id.",
+                                     .metric = METRIC_REPEATED_WRITES});
+}
+
+static void check_repeats(struct check_finding *finding)
+{
+    const struct outcome *outcome = finding->outcome;
+    const struct repeat_counts *tables = outcome->missing.table_repeats;
+    if (check_take_thresholds(finding, METRIC_REPEATED_WRITES))
+        return;
+    if (outcome->missing.repeats_unknown)
+        check_add(finding, (struct check_problem){CHECK_UNKNOWN, .metric = METRIC_REPEATED_WRITES});
+    else
+        check_take_gap(finding, METRIC_REPEATED_WRITES);
+    for (uint32_t i = 1; tables != NULL && i < outcome->versions->name_count; i++)
+        add_repeats(finding, outcome->versions->names[i].text, tables[i]);
+}
 
 void check_of_duplicates(struct check_finding *finding)
 {
-    check_take_thresholds(finding, METRIC_REPEATED_WRITES);
+    check_repeats(finding);
     check_take_harm(finding, HARM_DUPLICATED, "stored more items than usual",
                     "Retry with the same key, because a write that got an error may have taken "
                     "effect.");

@@ -483,6 +483,7 @@ void check_lost_by_version(const struct history *history, struct versions *versi
     tracing_mark_descent(&tracing);
     tracing_mark_order(&tracing);
     *ret_losses = (struct missing_writes){.repeats_unknown = tracing.calls.repeats_unknown,
+                                          .table_repeats = steal(&tracing.calls.table_repeats),
                                           .first_repeated = tracing.calls.first_repeated,
                                           .perhaps_repeated = tracing.calls.perhaps_repeated,
                                           .repeated_in_region = tracing.calls.repeated_in_region,
@@ -505,5 +506,6 @@ void missing_writes_deinit(struct missing_writes *losses)
     free(losses->unacknowledged);
     free(losses->findings);
     free(losses->questions);
+    free(losses->table_repeats);
     *losses = (struct missing_writes){0};
 }

@@ -94,6 +94,7 @@ struct missing_writes {
     uint32_t question_count;
     bool grants_unknown;  /* a conditional write has met one from before the history */
     bool repeats_unknown; /* as in struct calls */
+    struct repeat_counts *table_repeats;         /* likewise; may be NULL */
     uint32_t first_repeated, perhaps_repeated;   /* likewise */
     bool repeated_in_region, repeated_elsewhere; /* likewise */
     /* Missing writes that were never acknowledged, because the retry failed its condition on the

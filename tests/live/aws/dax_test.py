@@ -305,6 +305,8 @@ class Caches(DaxTest):
                                                   (None, "UpdateItem", other, update)):
             self.cluster.command("request", "lost-answer")
             self.refused("InternalServerErrorException", "", self.dax, operation, **first)
+            if operation == "PutItem":  # an equal put changes the item only after another write
+                door.call(operation, TableName=self.table, Item=item(pk="b"))
             door.call(operation, **second)
             self.assertEqual(self.cluster.command("report", "--json")["figures"]["repeated_writes"], repeats)
         self.assertEqual(self.cluster.command("report", "--json")["bounds"]["repeated_writes"],

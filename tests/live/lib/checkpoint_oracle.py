@@ -447,9 +447,10 @@ class Truth:
         return found
 
     def repeated_writes(self):
-        """A try of a strong table without an answer may be in a log, and show nowhere yet. Without a replica, a put
-        that changes nothing may make no version."""
-        return [Finding(twice and (len(self.run.members(call.table)) > 1 or call.writes[0].kind == APPEND))
+        """A try of a strong table without an answer may be in a log, and show nowhere yet. Only a trail proves that
+        a second try has changed the item on top of the first."""
+        return [Finding(any(trail(version.value).count(call.name) > 1
+                            for write in call.writes for version in write.versions))
                 for call in self.calls
-                if (twice := any(sum(version.copies for version in write.versions) > 1 for write in call.writes)) or
+                if any(sum(version.copies for version in write.versions) > 1 for write in call.writes) or
                 call.table == STRONG and sum(each.status in (None, 200, 500) for each in call.tries) > 1]

@@ -259,7 +259,7 @@ def retry_of_a_forwarded_write_whose_answer_was_lost(drill):
     expect.assertEqual(put_once_more(europe), 500)
     drill.ask("POST", f"links/{USA}/{EUROPE}/heal")
     wait_until("a try succeeds", lambda: put_once_more(europe) == 200)
-    judged(drill, [], repeated_writes=1)
+    judged(drill, [], repeated_writes=0)
 
 
 @case

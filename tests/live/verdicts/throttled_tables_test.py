@@ -101,6 +101,7 @@ class Reports(KeyTest):
         self.helper.fault("api.throttle", region=USA, table="stock")
         for region in self.regions:
             send(region, "routine", *tables)
+            self.cluster.command("wait", "converged")
         send(USA, "completed", *tables)
         send(EUROPE, "completed", "stock")
         time.sleep(0.8)

@@ -1,0 +1,185 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Requests that are sent again, as the check `duplicates` and `repeated_writes` judge them. */
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#include <cmocka.h>
+
+#include "chaos/checker/checks/checks.h"
+#include "conflict/base/rng.h"
+#include "tests/lib/report/replicas.h"
+
+enum { US, EU, KEY = 1 };
+
+static struct replicas *begin(enum table_mode mode, const char *more)
+{
+    char text[128];
+    snprintf(text, sizeof(text), "expect: {checks: [duplicates]%s}\n", more);
+    return replicas_new(mode, text);
+}
+
+/* Sends a put, or an update that builds on the old value. `first` is the try that it repeats. */
+static struct replicas_row *try(struct replicas *model, uint8_t region, uint32_t key, bool adds,
+                                enum journal_outcome outcome, const struct replicas_row *first)
+{
+    struct replicas_row *row = replicas_request(model, region, OP_PUT_ITEM, key, outcome);
+    if (first != NULL)
+        row->row.digest = first->row.digest;
+    if (adds && outcome != JOURNAL_UNKNOWN) {
+        row->row.kind = OP_UPDATE_ITEM;
+        row->item.action = TAIL_ACTION_UPDATE;
+    }
+    return row;
+}
+
+static const struct check_finding *judge(struct replicas *model)
+{
+    replicas_settle(model);
+    replicas_judge(model);
+    assert_int_equal(model->outcome.finding_count, 1);
+    return model->outcome.findings;
+}
+
+static void expect(struct replicas *model, enum check_result result, double least, double most)
+{
+    const struct check_finding *finding = judge(model);
+    const struct range range = measure(&model->outcome, METRIC_REPEATED_WRITES);
+    assert_int_equal(finding->result, result);
+    if (range.least != least || range.most != most)
+        fail_msg("repeated_writes is %g to %g", range.least, range.most);
+    if (result != CHECK_PASSED) {
+        assert_string_equal(finding->problems->subject, "orders");
+        assert_int_equal(finding->problems->count, most);
+    }
+    replicas_free(model);
+}
+
+static void an_update_fails_only_if_both_tries_change_the_item(void **state)
+{
+    (void)state;
+    for (int mode = 0; mode < 2; mode++)
+        for (int unchanged = 0; unchanged < 4; unchanged++) {
+            struct replicas *model = begin(mode ? TABLE_STRONG : TABLE_EVENTUAL, "");
+            struct replicas_row *first = try(model, US, KEY, true, JOURNAL_UNTOLD, NULL);
+            first->item.unchanged = unchanged & 1;
+            try(model, US, KEY, true, JOURNAL_DONE, first)->item.unchanged = unchanged & 2;
+            expect(model, unchanged ? CHECK_PASSED : CHECK_FAILED, !unchanged, !unchanged);
+        }
+}
+
+static void an_update_fails_only_on_top_of_its_first_try(void **state)
+{
+    (void)state;
+    for (int shipped = 0; shipped < 2; shipped++) {
+        struct replicas *model = begin(TABLE_EVENTUAL, "");
+        const struct replicas_row *first = try(model, US, KEY, true, JOURNAL_UNTOLD, NULL);
+        try(model, US, KEY, true, JOURNAL_DONE, NULL);
+        replicas_ship(model, US, EU, shipped ? 2 : 0);
+        try(model, EU, KEY, true, JOURNAL_DONE, first)->row.call = first->row.call;
+        expect(model, shipped ? CHECK_FAILED : CHECK_PASSED, shipped, shipped);
+    }
+}
+
+/* These rows lack `unchanged`, as those of an older journal do. */
+static void an_equal_put_fails_only_if_it_undoes_another_write(void **state)
+{
+    (void)state;
+    for (int undoes = 0; undoes < 2; undoes++) {
+        struct replicas *model = begin(TABLE_EVENTUAL, "");
+        const struct replicas_row *first = try(model, US, KEY, false, JOURNAL_UNTOLD, NULL);
+        try(model, US, KEY, false, JOURNAL_UNTOLD, first);
+        if (undoes)
+            try(model, US, KEY, false, JOURNAL_DONE, NULL);
+        try(model, US, KEY, false, JOURNAL_DONE, first);
+        expect(model, undoes ? CHECK_FAILED : CHECK_PASSED, undoes, undoes);
+    }
+}
+
+static void a_put_without_a_response_is_unknown_if_it_may_have_undone_a_write(void **state)
+{
+    (void)state;
+    for (int undoes = 0; undoes < 2; undoes++) {
+        struct replicas *model = begin(TABLE_EVENTUAL, "");
+        const struct replicas_row *first = try(model, US, KEY, false, JOURNAL_UNTOLD, NULL);
+        if (undoes)
+            try(model, US, KEY, false, JOURNAL_DONE, NULL);
+        try(model, US, KEY, false, JOURNAL_UNKNOWN, first);
+        try(model, US, KEY + 1, false, JOURNAL_DONE, NULL);
+        expect(model, undoes ? CHECK_UNKNOWN : CHECK_PASSED, 0, undoes);
+    }
+}
+
+static void another_body_is_another_request(void **state)
+{
+    (void)state;
+    struct replicas *model = begin(TABLE_EVENTUAL, "");
+    try(model, US, KEY, false, JOURNAL_UNTOLD, NULL);
+    try(model, US, KEY, false, JOURNAL_DONE, NULL);
+    expect(model, CHECK_PASSED, 0, 1);
+}
+
+static void a_threshold_or_a_waiver_replaces_the_default(void **state)
+{
+    (void)state;
+    static const char *const settings[] = {", repeated_writes: 1", ", accept: [duplicates=orders]"};
+    for (size_t i = 0; i < array_len(settings); i++) {
+        struct replicas *model = begin(TABLE_EVENTUAL, settings[i]);
+        try(model, US, KEY, true, JOURNAL_DONE, try(model, US, KEY, true, JOURNAL_UNTOLD, NULL));
+        expect(model, CHECK_PASSED, 1, 1);
+    }
+}
+
+/* Sends one request to its own key, in up to four tries. Returns how often its effect is in the
+ * longest line of the item's versions. */
+static uint32_t draw_request(struct replicas *model, struct rng *rng, uint32_t key, bool adds)
+{
+    const struct replicas_row *first = NULL;
+    uint32_t depths[REPLICAS_WRITES_MAX] = {0}, most = 0;
+    for (uint64_t left = 1 + rng_below(rng, 4); left-- > 0;) {
+        const uint8_t region = (uint8_t)rng_below(rng, 2);
+        const enum journal_outcome lost =
+            adds || rng_below(rng, 2) ? JOURNAL_UNTOLD : JOURNAL_UNKNOWN;
+        struct replicas_row *row = try(model, region, key, adds, left ? lost : JOURNAL_DONE, first);
+        const uint32_t write = model->write_count - 1;
+        depths[write] = depths[model->writes[write].parent] + 1;
+        row->item.unchanged = !adds && depths[write] > 1;
+        most = depths[write] > most ? depths[write] : most;
+        first = first != NULL ? first : row;
+        replicas_ship(model, region, !region, (uint32_t)rng_below(rng, 2) * REPLICAS_WRITES_MAX);
+    }
+    return adds ? most : 1;
+}
+
+static void drawn_retries_agree_with_their_ledger(void **state)
+{
+    (void)state;
+    uint32_t failures = 0;
+    for (uint64_t seed = 0; seed < 400; seed++) {
+        struct replicas *model = begin(TABLE_EVENTUAL, "");
+        struct rng rng;
+        rng_init(&rng, seed);
+        uint32_t doubled = 0;
+        for (uint32_t key = 0; key < REPLICAS_KEYS; key++)
+            doubled += draw_request(model, &rng, key, seed % 2) > 1;
+        failures += doubled > 0;
+        expect(model, doubled > 0 ? CHECK_FAILED : CHECK_PASSED, doubled, doubled);
+    }
+    assert_in_range(failures, 150, 200);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_update_fails_only_if_both_tries_change_the_item),
+        cmocka_unit_test(an_update_fails_only_on_top_of_its_first_try),
+        cmocka_unit_test(an_equal_put_fails_only_if_it_undoes_another_write),
+        cmocka_unit_test(a_put_without_a_response_is_unknown_if_it_may_have_undone_a_write),
+        cmocka_unit_test(another_body_is_another_request),
+        cmocka_unit_test(a_threshold_or_a_waiver_replaces_the_default),
+        cmocka_unit_test(drawn_retries_agree_with_their_ledger),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

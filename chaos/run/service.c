@@ -188,6 +188,8 @@ static void on_loaded(void *context, const char *error)
     terminal_print_lines(plans_summarize_notes(&run->plans));
     if (run->stage != STAGE_PREPARE)
         return;
+    if (run_has_program(run))
+        lambda_keep_mappings(&run->cluster);
     if (error != NULL)
         run_fail(run, "the tables could not be made: %.*s", (int)strcspn(error, "\n"), error);
     else if (run->scenario->setup != NULL)

@@ -4,6 +4,8 @@
 #include "chaos/aws/lambda/lambda_internal.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/history/evidence/evidence.h"
+#include "chaos/history/items.h"
+#include "conflict/base/array.h"
 
 #define ALL_REGIONS UINT64_MAX
 #define FRESH_NS UINT64_C(5000000000) /* for GET /v1/triggers, which waits for nothing */
@@ -11,6 +13,7 @@
 /* ---- One function and table ---- */
 
 struct account {
+    struct change_question question;
     struct change_counts counts;
     const char *doubt;   /* why the counts are unknown; NULL: they are known */
     const char *partial; /* why unhandled changes may be missing; NULL: none is */
@@ -88,7 +91,7 @@ static struct account account_of(const struct audit *audit, struct aws_span span
                 question.caught_up_ns = done_ns;
         }
     }
-    struct account account = {change_count(&audit->tally, question), doubt_of(audit),
+    struct account account = {question, change_count(&audit->tally, question), doubt_of(audit),
                               audit_why_partial(audit), span.ended};
     account.counts.never += span.ended ? account.counts.waiting : 0;
     uint64_t read_ns = audit_read_ns(audit, ALL_REGIONS);
@@ -286,9 +289,76 @@ static bool may_fire_again(const struct audit *audit)
     return false;
 }
 
+static uint8_t index_of(const struct scenario_cluster *cluster, uint16_t id)
+{
+    for (uint8_t i = 0; i < cluster->region_count; i++)
+        if (cluster->region[i].id == id)
+            return i;
+    return SCENARIO_REGION_NONE;
+}
+
+/* Adds the function with its changes. It gets none if even their counts are in doubt. */
+static void list_changes(const struct audit *audit, const struct account *account,
+                         struct evidence *evidence)
+{
+    struct evidence_function function = {
+        evidence_text(evidence, "%s", audit->function), evidence_text(evidence, "%s", audit->table),
+        .gap = account->doubt != NULL ? account->doubt : why_at_least(account)};
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+        function.regions |= (uint64_t)(audit->replicas[i].patterns != NULL) << i;
+    if (!evidence_add_function(evidence, function) || account->doubt != NULL)
+        return;
+    uint32_t count;
+    struct change_fate *fates cleanup(array_free) =
+        change_list_new(&audit->tally, account->question, &count);
+    for (struct change_fate *fate = fates; fate < fates + count; fate++) {
+        numbers_raise(&fate->made_ns, evidence->began_ns);
+        if (fate->arrived_ns != 0)
+            numbers_raise(&fate->arrived_ns, fate->made_ns);
+        const struct evidence_change change = {
+            .item = fate->item,
+            .made_ns = fate->made_ns,
+            .arrived_ns = fate->arrived_ns,
+            .takers = fate->takers,
+            .handlers = fate->handlers,
+            .as_new = fate->as_new,
+            .region = index_of(&evidence->scenario->cluster, fate->write.version.origin),
+            .strong = fate->write.strong_log != 0,
+            .removal = fate->removal,
+            .discarded = fate->discarded,
+            .never = fate->never};
+        if (!evidence_add_change(evidence, change))
+            return;
+    }
+}
+
+/* Adds a function of which nothing is known. `name` may be empty. A full list has gaps already. */
+static void list_gap(struct evidence *evidence, const char *name, const char *gap)
+{
+    name = name[0] != 0 ? evidence_text(evidence, "%.*s", (int)strcspn(name, ":"), name) : NULL;
+    (void)evidence_add_function(evidence, (struct evidence_function){name, .gap = gap});
+}
+
+/* Adds the Region's triggers whose changes nobody has counted. */
+static void list_uncounted(struct aws_region *region, struct evidence *evidence)
+{
+    json_each_member(name, mapping, left_out_all(region))
+        list_gap(evidence, json_get_text_or(mapping, "function", ""),
+                 evidence_text(evidence, "the template's trigger %s did not run in %s",
+                               json_get_text_or(mapping, "id", name), region->name));
+    json_each_member(uuid, mapping, aws_all(region, &lambda_mappings))
+        if (!mapping_is_counted(region, mapping) &&
+            scenario_counts_table(evidence->scenario, json_get_text_or(mapping, "table", "")))
+            list_gap(
+                evidence,
+                invoke_qualified_name(json_get_text_or(mapping_config(mapping), "FunctionArn", "")),
+                evidence_text(evidence, "its trigger in %s was not counted", region->name));
+}
+
 void lambda_measure(struct cluster *cluster, struct evidence *evidence)
 {
     struct lambda *lambda = lambda_find(cluster);
+    evidence->lists_functions = evidence->scenario->checks.set >> CHECK_TRIGGERS & 1;
     if (lambda == NULL)
         return;
     struct evidence_triggers sum = {.counted = !lambda->audits_full};
@@ -299,6 +369,8 @@ void lambda_measure(struct cluster *cluster, struct evidence *evidence)
         const struct account account =
             account_of(audit, (struct aws_span){evidence->began_ns, .ended = !evidence->unsettled},
                        audit->lambda->wanted_ns);
+        if (evidence->lists_functions)
+            list_changes(audit, &account, evidence);
         sum.counted &= account.doubt == NULL;
         sum.partial |= why_at_least(&account) != NULL;
         sum.twice += account.counts.twice;
@@ -315,6 +387,8 @@ void lambda_measure(struct cluster *cluster, struct evidence *evidence)
         struct aws_region *region = aws_region_of(process);
         if (region == NULL)
             continue;
+        if (evidence->lists_functions)
+            list_uncounted(region, evidence);
         sum.left_out |= left_out_find(region) != NULL;
         json_each_member(uuid, mapping, aws_all(region, &lambda_mappings))
             sum.partial |= !mapping_is_counted(region, mapping);

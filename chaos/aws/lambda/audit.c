@@ -19,6 +19,15 @@ static bool is_early(const struct audit_replica *replica, const struct change *c
            (change->ms <= replica->since_ms || change->ms > replica->end_ms);
 }
 
+/* Dates the change by its record's age, because the Region's clock may be set apart from ours. */
+static void date(struct audit *audit, struct aws_region *region, const struct change *change)
+{
+    const uint64_t now_ns = uv_hrtime(), now_ms = aws_now_ms(region);
+    const uint64_t age_ns = now_ms > change->ms ? (now_ms - change->ms) * 1000000 : 0;
+    change_date(&audit->tally, change, change->write.version.origin == region->process->id,
+                age_ns < now_ns ? now_ns - age_ns : 1);
+}
+
 static void on_record(struct follower *follower, struct follower_shard *shard, const json_t *record,
                       const struct change *change)
 {
@@ -39,6 +48,7 @@ static void on_record(struct follower *follower, struct follower_shard *shard, c
         event = CHANGE_AWAITED;
     audit->has_ignored |= event == CHANGE_IGNORED && !early;
     change_note(&audit->tally, change, follower->region->process->index, event, uv_hrtime());
+    date(audit, follower->region, change);
 }
 
 /* The replica's records from before this time are in the tally. */
@@ -135,6 +145,8 @@ static void on_described(void *context, const struct aws_reply *reply)
     if (is_new || replica->undescribed)
         replica->read_ns = 0;
     pass_holding(replica);
+    if (serves && arn != NULL)
+        restore_mappings(replica->region, replica->audit->table, arn);
     json_each(other, json_object_get(table, "Replicas"))
         json_object_set_new(replica->audit->regions, json_get_text(other, "RegionName"),
                             json_true());

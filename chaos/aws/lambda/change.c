@@ -4,6 +4,7 @@
 #include <uthash.h>
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/history/items.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
@@ -16,7 +17,9 @@ struct change_entry {
     uint32_t partition;
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers, discarders, broken_calls;
-    bool due, early, taken, repeated;
+    uint64_t item, made_ns, arrived_ns; /* these five are as in struct change_fate */
+    uint32_t takers, as_new;
+    bool due, early, taken, repeated, removal;
     bool deleted;    /* with its whole table */
     bool forced_out; /* that table was, so the global table may have been owed the change */
     UT_hash_handle hh, by_expiry;
@@ -42,7 +45,9 @@ struct change change_take(json_t *record)
                               number_at(write, 4)};
     struct change change = {
         .write = {number_at(write, 0), number_at(write, 1), version, number_at(write, 5)},
-        .ms = number_at(write, 6)};
+        .ms = number_at(write, 6),
+        .inserts = json_has_text(record, "eventName", "INSERT"),
+        .removes = json_has_text(record, "eventName", "REMOVE")};
     json_object_del(record, STREAM_WRITE_MEMBER);
     json_dump_callback(json_object_get(data, "Keys"), add_to_hash, &change.item,
                        JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
@@ -69,6 +74,8 @@ static struct change_entry *get_entry(struct change_tally *tally, const struct c
     *entry = (struct change_entry){.id = id,
                                    .expiry_id = expiry_id,
                                    .write = *write,
+                                   .item = change->item,
+                                   .removal = change->removes,
                                    .partition = (uint32_t)(change->number / STREAM_SEQUENCE_SPAN)};
     check(entry->partition < TABLE_PARTITIONS_MAX);
     HASH_ADD(hh, tally->entries, id, sizeof(id), entry);
@@ -108,16 +115,29 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
     if (event == CHANGE_HANDLED) {
         entry->repeated |= entry->handlers >> region & 1;
         entry->handlers |= 1U << region;
+        entry->as_new |= (uint32_t)change->inserts << region;
     } else if (event == CHANGE_BROKEN_OFF) {
         entry->broken_calls++;
     } else if (event == CHANGE_TAKEN) {
         entry->taken = true;
+        entry->takers |= 1U << region;
         entry->discarders &= ~(1U << region);
     } else if (event == CHANGE_DISCARDED) {
         entry->discarders |= 1U << region;
     } else {
         entry->seen |= 1U << region;
     }
+}
+
+void change_date(struct change_tally *tally, const struct change *change, bool own, uint64_t at_ns)
+{
+    struct change_entry *entry = change->write.version.seq != 0 ? get_entry(tally, change) : NULL;
+    if (entry == NULL)
+        return;
+    if (entry->made_ns == 0 || at_ns < entry->made_ns)
+        entry->made_ns = at_ns;
+    if (!own)
+        numbers_raise(&entry->arrived_ns, at_ns);
 }
 
 void change_tally_deinit(struct change_tally *tally)
@@ -336,6 +356,18 @@ static void count_broken(const struct change_entry *entry, struct whereabouts fo
     counts->perhaps_lost += surely == 0 && !found.kept;
 }
 
+static bool is_due(const struct change_entry *entry)
+{
+    return entry->taken || (entry->due && !entry->early);
+}
+
+/* Returns the Regions whose triggers may yet deliver the change. */
+static uint64_t readers_of(const struct change_entry *entry, struct whereabouts found,
+                           struct change_question question)
+{
+    return question.mapped & ~found.skipped & ~(entry->discarders & question.discarding);
+}
+
 struct change_counts change_count(const struct change_tally *tally, struct change_question question)
 {
     struct change_counts counts = {0};
@@ -351,11 +383,10 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
     for (const struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
         bool recent = entry->at_ns >= question.since_ns;
         counts.has_earlier |= !recent;
-        if (entry->handlers != 0 ? !recent : !entry->taken && (!entry->due || entry->early))
+        if (entry->handlers != 0 ? !recent : !is_due(entry))
             continue;
         const struct whereabouts found = locate(tally, entry, question.down);
-        uint64_t readers =
-            question.mapped & ~found.skipped & ~(entry->discarders & question.discarding);
+        uint64_t readers = readers_of(entry, found, question);
         counts.unsure |= recent && !found.kept && found.maybe != 0;
         counts.has_past |= recent && entry->early;
         counts.stranded += recent && found.kept && !found.served &&
@@ -371,4 +402,71 @@ struct change_counts change_count(const struct change_tally *tally, struct chang
             counts.waiting += found.kept || (readers & question.down) != 0;
     }
     return counts;
+}
+
+/* ---- Listing ---- */
+
+static int log_order(const void *a, const void *b)
+{
+    const struct change_fate *x = a, *y = b;
+    if (x->partition != y->partition)
+        return numbers_order(x->partition, y->partition);
+    if (x->write.version.origin != y->write.version.origin)
+        return numbers_order(x->write.version.origin, y->write.version.origin);
+    return numbers_order(x->write.version.seq, y->write.version.seq);
+}
+
+/* A strong table's versions have the order of its log. */
+static int item_order(const void *a, const void *b)
+{
+    const struct change_fate *x = a, *y = b;
+    if (x->item != y->item)
+        return numbers_order(x->item, y->item);
+    if (x->write.strong_log != y->write.strong_log)
+        return numbers_order(x->write.strong_log, y->write.strong_log);
+    return x->write.strong_log != 0 ? numbers_order(x->write.version.seq, y->write.version.seq)
+                                    : version_compare(x->write.version, y->write.version);
+}
+
+/* Dates each change that no other stream has by the next one of its log. A write that loses a
+ * conflict makes no record where it arrives, but a log arrives in order. */
+static void date_losers(struct change_fate *fates, uint32_t count)
+{
+    qsort(fates, count, sizeof(*fates), log_order);
+    for (uint32_t i = count; i-- > 1;) {
+        struct change_fate *fate = &fates[i - 1];
+        const struct version own = fate->write.version, next = fates[i].write.version;
+        if (fate->arrived_ns == 0 && fate->partition == fates[i].partition &&
+            own.origin == next.origin && version_epoch(own.seq) == version_epoch(next.seq))
+            fate->arrived_ns = fates[i].arrived_ns;
+    }
+}
+
+struct change_fate *change_list_new(const struct change_tally *tally,
+                                    struct change_question question, uint32_t *ret_count)
+{
+    struct change_fate *fates = xcalloc(HASH_COUNT(tally->entries) + 1, sizeof(*fates));
+    uint32_t count = 0;
+    for (const struct change_entry *entry = tally->entries; entry != NULL; entry = entry->hh.next) {
+        if (entry->early && !entry->taken)
+            continue;
+        const struct whereabouts found = locate(tally, entry, question.down);
+        const bool kept = found.kept || (readers_of(entry, found, question) & question.down) != 0;
+        fates[count++] =
+            (struct change_fate){.item = entry->item,
+                                 .made_ns = entry->made_ns != 0 ? entry->made_ns : entry->at_ns,
+                                 .arrived_ns = entry->arrived_ns,
+                                 .write = entry->write,
+                                 .partition = entry->partition,
+                                 .takers = entry->takers,
+                                 .handlers = entry->handlers,
+                                 .as_new = entry->as_new,
+                                 .removal = entry->removal,
+                                 .discarded = entry->discarders != 0,
+                                 .never = entry->handlers == 0 && is_due(entry) && kept};
+    }
+    date_losers(fates, count);
+    qsort(fates, count, sizeof(*fates), item_order);
+    *ret_count = count;
+    return fates;
 }

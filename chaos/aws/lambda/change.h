@@ -19,6 +19,7 @@ struct change {
     uint64_t number; /* the sequence number, as in region/op/op_stream.h */
     struct op_write write;
     uint64_t ms; /* when the record was made, by its Region's clock */
+    bool inserts, removes;
 };
 
 /* Removes STREAM_WRITE_MEMBER from the record. */
@@ -67,6 +68,8 @@ struct change_tally { /* all zero: empty */
 
 void change_note(struct change_tally *tally, const struct change *change, uint32_t region,
                  enum change_event event, uint64_t now_ns);
+/* Notes when a stream got the change, by the harness's clock. `own`: it is the writer's stream. */
+void change_date(struct change_tally *tally, const struct change *change, bool own, uint64_t at_ns);
 /* Takes `holding`. The Region's records from before it have been noted. */
 void change_hold(struct change_tally *tally, uint32_t region, struct change_holding *holding);
 void change_wipe(struct change_tally *tally, uint32_t region);
@@ -101,5 +104,17 @@ struct change_counts {
 
 struct change_counts change_count(const struct change_tally *tally,
                                   struct change_question question);
+
+struct change_fate { /* the members are as in struct evidence_change */
+    uint64_t item, made_ns, arrived_ns;
+    struct op_write write;
+    uint32_t partition, takers, handlers, as_new;
+    bool removal, discarded, never;
+};
+
+/* Lists the changes of a run that has ended, by item and then by version. It leaves out those from
+ * before the function's start. The caller frees the list. */
+struct change_fate *change_list_new(const struct change_tally *tally,
+                                    struct change_question question, uint32_t *ret_count);
 
 #endif

@@ -21,6 +21,8 @@ struct lambda *lambda_get(struct cluster *cluster)
     *place_of(cluster) = lambda = xcalloc(1, sizeof(*lambda));
     lambda->cluster = cluster;
     lambda->notes = json_array();
+    lambda->lasting = json_object();
+    lambda->wiped = json_object();
     list_init(&lambda->triggers);
     list_init(&lambda->audits);
     list_init(&lambda->notices);
@@ -39,6 +41,8 @@ static void close_lambda(struct cluster *cluster)
     invoke_close(lambda);
     json_decref(lambda->notes);
     json_decref(lambda->left_out);
+    json_decref(lambda->lasting);
+    json_decref(lambda->wiped);
     free(steal_pointer(place_of(cluster)));
 }
 
@@ -55,6 +59,8 @@ static void on_changed(struct aws_region *region, enum aws_change change)
         return;
     if (change != AWS_CLOCK_SET)
         lambda->change_ns = uv_hrtime();
+    if (change == AWS_WIPED)
+        restore_note_wipe(lambda, region);
     if (change == AWS_STOPPED)
         invoke_break_off(lambda, region);
     list_each_of(struct trigger, trigger, &lambda->triggers)

@@ -17,7 +17,9 @@ json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_cou
 bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns);
 /* Whether a function may have run since this time. */
 bool lambda_has_run(struct cluster *cluster, uint64_t since_ns);
-/* Fills evidence->triggers. */
+/* Lets the present mappings come back after a wipe, as soon as their tables have streams again. */
+void lambda_keep_mappings(struct cluster *cluster);
+/* Fills evidence->triggers, and evidence->functions if the scenario has the check `triggers`. */
 void lambda_measure(struct cluster *cluster, struct evidence *evidence);
 /* Maps the table's stream to each function of the Region. `table` is of DescribeTable. */
 void lambda_map_table(struct aws_region *region, const json_t *table);

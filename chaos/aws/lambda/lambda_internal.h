@@ -31,6 +31,8 @@ struct lambda { /* one for the cluster */
     struct list triggers, audits, notices;
     json_t *notes;      /* of the newest discarded batches */
     json_t *left_out;   /* by Region, between its wipe and its next start: its left-out mappings */
+    json_t *lasting;    /* by UUID: the mappings that come back after a wipe */
+    json_t *wiped;      /* by Region, and then by UUID: those that have not come back yet */
     bool audits_full;   /* a mapping has run without an audit */
     uint64_t change_ns; /* when a Region last started or stopped */
     uint64_t called_ns; /* when a call of a function last began or ended */
@@ -135,7 +137,15 @@ void left_out_observe(const struct aws_call *call, const json_t *answer);
 void left_out_changed(struct aws_region *region, enum aws_change change);
 /* NULL: the Region has none, or the cluster has no function. */
 json_t *left_out_find(const struct aws_region *region);
+/* Likewise, but also if the cluster has no function. */
+json_t *left_out_all(const struct aws_region *region);
 void left_out_tell(const struct aws_region *region, json_t *lines);
+
+/* restore.c */
+/* Sets aside the Region's lasting mappings, which its wipe is about to delete. */
+void restore_note_wipe(struct lambda *lambda, const struct aws_region *region);
+/* Makes those of this table again, on its new stream. */
+void restore_mappings(struct aws_region *region, const char *table, const char *stream);
 
 /* trigger.c */
 struct trigger *trigger_find(struct lambda *lambda, const json_t *mapping);

@@ -26,9 +26,11 @@ static char *name_by_place(const struct aws_call *call)
 static void keep(const struct aws_call *call, const char *name)
 {
     (void)lambda_get(call->region->cluster); /* reports skip a service that was never opened */
+    const char *function = invoke_qualified_name(json_get_text_or(call->body, "FunctionName", ""));
     (void)aws_put(call->region, &left_out_kind, name,
-                  json_pack("{s:s, s:b}", "id", call->logical_id, "perhaps",
-                            json_get_flag(call->body, "Perhaps")));
+                  json_pack("{s:s, s:b, s:s%}", "id", call->logical_id, "perhaps",
+                            json_get_flag(call->body, "Perhaps"), "function", function,
+                            strcspn(function, ":")));
 }
 
 json_t *left_out_add(struct aws_call *call)
@@ -74,10 +76,14 @@ void left_out_changed(struct aws_region *region, enum aws_change change)
     }
 }
 
+json_t *left_out_all(const struct aws_region *region)
+{
+    return find_carried(region) != NULL ? find_carried(region) : aws_all(region, &left_out_kind);
+}
+
 json_t *left_out_find(const struct aws_region *region)
 {
-    json_t *all =
-        find_carried(region) != NULL ? find_carried(region) : aws_all(region, &left_out_kind);
+    json_t *all = left_out_all(region);
     return json_object_size(all) > 0 && lambda_get(region->cluster)->function_count > 0 ? all
                                                                                         : NULL;
 }

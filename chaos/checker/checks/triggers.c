@@ -1,11 +1,169 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The check `triggers`: each change that passes a function's filter is handled once. */
+/* The check `triggers`: each change that passes a function's filter is handled, and in only one
+ * Region. Changes that had not replicated when their Region stopped, or whose triggers were lost
+ * with a Region's data, are the price of an eventual table. */
 
 #include "chaos/checker/checks/checks.h"
 
+#define FILTER_ADVICE                                                                              \
+    "Store the writing Region in each item, and give the function a trigger in each Region that "  \
+    "filters on it."
+
+struct trigger_damage { /* changes, but `new_twice` counts items */
+    uint64_t never, several, new_twice, elsewhere;
+};
+
+static bool is_made_in(const struct evidence_change *change, uint64_t regions)
+{
+    return change->region != SCENARIO_REGION_NONE && regions >> change->region & 1;
+}
+
+/* Whether its Region stopped serving before the change had reached the others. */
+static bool was_stranded(const struct evidence *evidence, const struct evidence_change *change)
+{
+    for (uint32_t i = 0; i < evidence->fault_count && !change->strong; i++) {
+        const struct evidence_fault *stop = &evidence->faults[i];
+        if (measure_cuts_off_region(stop) && is_made_in(change, stop->regions) &&
+            (stop->to_ns == 0 || change->made_ns < stop->to_ns) &&
+            (change->arrived_ns == 0 || change->arrived_ns >= stop->from_ns))
+            return true;
+    }
+    return false;
+}
+
+/* Whether the change still waited for a trigger that was then lost with its Region's data. */
+static bool has_lost_trigger(const struct evidence *evidence,
+                             const struct evidence_function *function,
+                             const struct evidence_change *change)
+{
+    uint64_t lost = 0;
+    for (uint32_t i = 0; i < evidence->disk_loss_count; i++) {
+        const struct evidence_loss *loss = &evidence->disk_losses[i];
+        if (evidence_loss_is_total(loss) && change->made_ns <= loss->at_ns)
+            lost |= UINT64_C(1) << loss->region;
+    }
+    return !change->discarded && (lost & function->regions) != 0 && (change->takers & ~lost) == 0;
+}
+
+/* Counts the items that different changes have made new in two Regions, with no deletion between
+ * them. */
+static uint64_t count_new_twice(const struct evidence *evidence,
+                                const struct evidence_function *function)
+{
+    uint64_t count = 0, regions = 0;
+    bool counted = false;
+    for (uint32_t i = 0; i < function->change_count; i++) {
+        const struct evidence_change *change = &function->changes[i];
+        const bool first = i == 0 || change->item != change[-1].item;
+        counted &= !first;
+        regions = first || change->removal ? 0 : regions;
+        if (counted || change->as_new == 0 || was_stranded(evidence, change))
+            continue;
+        counted = regions != 0 && __builtin_popcountll(regions | change->as_new) > 1;
+        count += counted;
+        regions |= change->as_new;
+    }
+    return count;
+}
+
+/* Counts the changes made outside a failing Region, if the function handled none of them, and some
+ * of that Region's own. */
+static uint64_t count_ignored_elsewhere(const struct evidence *evidence,
+                                        const struct evidence_function *function)
+{
+    uint64_t made[SCENARIO_REGIONS_MAX] = {0}, served = 0;
+    for (uint32_t i = 0; i < function->change_count; i++) {
+        const struct evidence_change *change = &function->changes[i];
+        if (change->region == SCENARIO_REGION_NONE || change->made_ns <= evidence->began_ns)
+            continue;
+        made[change->region] += !change->never; /* that one is a problem of its own */
+        served |= (uint64_t)(change->handlers != 0) << change->region;
+    }
+    for (uint32_t i = 0; i < evidence->fault_count && served != 0; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        uint64_t count = 0;
+        for (uint8_t region = 0; region < SCENARIO_REGIONS_MAX; region++)
+            count += fault->regions >> region & 1 ? 0 : made[region];
+        if (!fault->refused && (served & ~fault->regions) == 0 && count > 0)
+            return count;
+    }
+    return 0;
+}
+
+static struct trigger_damage count_damage(const struct evidence *evidence,
+                                          const struct evidence_function *function)
+{
+    struct trigger_damage damage = {.new_twice = count_new_twice(evidence, function),
+                                    .elsewhere = count_ignored_elsewhere(evidence, function)};
+    for (uint32_t i = 0; i < function->change_count; i++) {
+        const struct evidence_change *change = &function->changes[i];
+        const bool never = change->never && !has_lost_trigger(evidence, function, change);
+        const bool several = __builtin_popcountll(change->handlers) > 1;
+        if ((never || several) && !was_stranded(evidence, change)) {
+            damage.never += never;
+            damage.several += several;
+        }
+    }
+    return damage;
+}
+
+static void add_damage(struct check_finding *finding, const struct evidence_function *function)
+{
+    struct outcome *outcome = finding->outcome;
+    const struct trigger_damage damage = count_damage(outcome->evidence, function);
+    const struct {
+        uint64_t count;
+        enum scenario_metric metric; /* a threshold on it replaces this part */
+        const char *verb, *noun, *rest, *advice;
+    } parts[] = {
+        {damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
+         "Give the function a trigger in each Region, and let it retry until it succeeds."},
+        {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
+         FILTER_ADVICE},
+        {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item", " as new in two Regions",
+         "Create each item in one Region only, as with home rules, or make the function "
+         "idempotent."},
+        {damage.elsewhere, SCENARIO_METRIC_COUNT,
+         "handled the failing Region's changes, but not the", "change", " made elsewhere",
+         FILTER_ADVICE}};
+    for (size_t i = 0; i < array_len(parts); i++) {
+        if (parts[i].count == 0 || outcome_has_threshold(outcome, parts[i].metric))
+            continue;
+        const char *text = outcome_text(
+            outcome, "Function %s %s %s of table %s%s.", function->name, parts[i].verb,
+            text_counted(parts[i].count, parts[i].noun).text, function->table, parts[i].rest);
+        check_add(finding,
+                  (struct check_problem){CHECK_FAILED, function->name, parts[i].count, text,
+                                         parts[i].advice, .metric = parts[i].metric});
+    }
+}
+
+static void add_gap(struct check_finding *finding, const char *name, const char *gap,
+                    const char *advice)
+{
+    const char *text =
+        outcome_text(finding->outcome, "It is unknown whether %s%s handled each change once: %s.",
+                     name != NULL ? "function " : "a function", name != NULL ? name : "", gap);
+    check_add(finding, (struct check_problem){CHECK_UNKNOWN, name, .text = text, .advice = advice,
+                                              .metric = SCENARIO_METRIC_COUNT});
+}
+
 void check_of_triggers(struct check_finding *finding)
 {
+    const struct evidence *evidence = finding->outcome->evidence;
     check_take_thresholds(finding, METRIC_HANDLED_TWICE);
     check_take_thresholds(finding, METRIC_NEVER_HANDLED);
     check_take_thresholds(finding, METRIC_HANDLED_LOST);
+    if (!evidence->lists_functions && evidence->scenario->cluster.functions.count > 0)
+        add_gap(finding, NULL, "this run did not record its triggers' calls", "Run it again.");
+    for (uint32_t i = 0; i < evidence->function_count; i++) {
+        const struct evidence_function *function = &evidence->functions[i];
+        add_damage(finding, function);
+        if (function->gap != NULL)
+            add_gap(finding, function->name, function->gap,
+                    function->table == NULL
+                        ? "Name each function of your template in the cluster's `functions`, if "
+                          "only as NAME=none."
+                        : "Leave the triggers and the streams unchanged while the drill runs.");
+    }
 }

@@ -353,8 +353,35 @@ bool evidence_leaves_out(const struct evidence *evidence, uint16_t origin)
     return evidence->left_out_regions != 0;
 }
 
+/* ---- Lambda functions ---- */
+
+bool evidence_add_function(struct evidence *evidence, struct evidence_function function)
+{
+    if (evidence->function_count == EVIDENCE_FUNCTIONS_MAX)
+        return false;
+    *arena_add(&evidence->arena, evidence->functions, evidence->function_count,
+               evidence->function_cap) = function;
+    return true;
+}
+
+bool evidence_add_change(struct evidence *evidence, struct evidence_change change)
+{
+    check(evidence->function_count > 0);
+    struct evidence_function *function = &evidence->functions[evidence->function_count - 1];
+    if (evidence->change_count == EVIDENCE_CHANGES_MAX) {
+        function->gap = "there are too many changes to save";
+        return false;
+    }
+    evidence->change_count++;
+    *arena_add(&evidence->arena, function->changes, function->change_count, function->change_cap) =
+        change;
+    return true;
+}
+
 bool evidence_has_function(const struct evidence *evidence, const char *name)
 {
-    (void)name;
-    return evidence->triggers.counted;
+    for (uint32_t i = 0; i < evidence->function_count; i++)
+        if (evidence->functions[i].name != NULL && strcmp(evidence->functions[i].name, name) == 0)
+            return true;
+    return false;
 }

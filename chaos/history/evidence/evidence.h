@@ -228,6 +228,29 @@ struct evidence_homes {
     bool cut; /* some tallies began before the span, so their counts are lower bounds */
 };
 
+/* What became of one change of a table, for one Lambda function. Sets of Regions are bits. */
+enum { EVIDENCE_FUNCTIONS_MAX = 1024, EVIDENCE_CHANGES_MAX = 1 << 20 };
+struct evidence_change {
+    uint64_t item;       /* a hash of its key */
+    uint64_t made_ns;    /* of its first stream record; began_ns if that is older */
+    uint64_t arrived_ns; /* when it had reached the other Regions; 0: it never did */
+    uint64_t takers;     /* a trigger of these Regions has read it for the function */
+    uint64_t handlers;   /* a call with it has succeeded in these */
+    uint64_t as_new;     /* those of the handlers in which it was an INSERT */
+    uint8_t region;      /* where it was made; SCENARIO_REGION_NONE: not known */
+    bool strong, removal, discarded;
+    bool never; /* it counts in `never_handled` */
+};
+
+/* A function's triggers on one table. */
+struct evidence_function {
+    const char *name, *table;        /* either may be NULL if there is a gap */
+    const char *gap;                 /* why its changes are not all known; NULL: they are */
+    uint64_t regions;                /* bits: those that have had such a trigger */
+    struct evidence_change *changes; /* by item, and then by version */
+    uint32_t change_count, change_cap;
+};
+
 struct evidence {
     struct arena arena;
     const struct scenario *scenario;
@@ -321,6 +344,10 @@ struct evidence {
         bool left_out; /* a template's trigger was not made, so all counts are lower bounds */
         uint64_t perhaps_twice, perhaps_lost; /* further ones, which are in doubt */
     } triggers;
+    bool lists_functions; /* only a run with the check `triggers` does, and only at its end */
+    struct evidence_function *functions;
+    uint32_t function_count, function_cap;
+    uint32_t change_count; /* of all functions */
 
     struct ledgers_row *ledger; /* of all Regions that were alive at the end (eventual) */
     uint32_t ledger_count;
@@ -424,6 +451,11 @@ bool evidence_has_namesake(const struct evidence *evidence, const struct evidenc
 bool evidence_is_relative(const struct evidence_table *table, const struct evidence_table *other);
 /* Whether it is a former replica that lives on as a table of its own. */
 bool evidence_has_departed(const struct evidence_table *table);
+/* Appends a copy, with its texts borrowed. False: there are EVIDENCE_FUNCTIONS_MAX. */
+bool evidence_add_function(struct evidence *evidence, struct evidence_function function);
+/* Appends a change to the last function. False: there are EVIDENCE_CHANGES_MAX, and the function
+ * has a gap now. */
+bool evidence_add_change(struct evidence *evidence, struct evidence_change change);
 /* Whether a Lambda function of this name had a trigger. */
 bool evidence_has_function(const struct evidence *evidence, const char *name);
 /* The text of the first event of that kind; NULL: there is none. */

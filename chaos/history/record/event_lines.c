@@ -74,6 +74,7 @@ static const struct line_field run_fields[] = {
     {LINE_OF(evidence, triggers.lost), .type = LINE_U64},
     {LINE_OF(evidence, triggers.perhaps_twice), .type = LINE_U64},
     {LINE_OF(evidence, triggers.perhaps_lost), .type = LINE_U64},
+    {LINE_OF(evidence, lists_functions), .type = LINE_BOOL},
     {.key = "user_log.moving",
      .offset = offsetof(struct evidence, balancer_log.moving),
      .type = LINE_BOOL},
@@ -155,6 +156,29 @@ static const struct line_field peak_fields[] = {
     {LINE_OF(evidence_peak, age_ns), .type = LINE_U64},
     {LINE_OF(evidence_peak, age_most_ns), .type = LINE_U64, .none = UINT64_MAX},
     {LINE_OF(evidence_peak, written), .type = LINE_BOOL},
+    {0},
+};
+
+static const struct line_field function_fields[] = {
+    {LINE_OF(evidence_function, name), .type = LINE_TEXT},
+    {LINE_OF(evidence_function, table), .type = LINE_TEXT},
+    {LINE_OF(evidence_function, gap), .type = LINE_TEXT},
+    {LINE_OF(evidence_function, regions), .type = LINE_REGIONS},
+    {0},
+};
+
+static const struct line_field change_fields[] = {
+    {LINE_OF(evidence_change, item), .type = LINE_U64},
+    {LINE_OF(evidence_change, region), .type = LINE_REGION, .none = SCENARIO_REGION_NONE},
+    {LINE_OF(evidence_change, made_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(evidence_change, arrived_ns), .type = LINE_MOMENT},
+    {LINE_OF(evidence_change, takers), .type = LINE_REGIONS},
+    {LINE_OF(evidence_change, handlers), .type = LINE_REGIONS},
+    {LINE_OF(evidence_change, as_new), .type = LINE_REGIONS},
+    {LINE_OF(evidence_change, strong), .type = LINE_BOOL},
+    {LINE_OF(evidence_change, removal), .type = LINE_BOOL},
+    {LINE_OF(evidence_change, discarded), .type = LINE_BOOL},
+    {LINE_OF(evidence_change, never), .type = LINE_BOOL},
     {0},
 };
 
@@ -325,6 +349,8 @@ union row {
     struct evidence_calls calls;
     struct evidence_leader_gap leader_gap;
     struct evidence_peak peak;
+    struct evidence_function function;
+    struct evidence_change change;
     struct incident incident;
     struct evidence_table table;
     struct evidence_sample sample;
@@ -425,6 +451,23 @@ static const char *add_peak(struct saved_reader *reader, const union row *row)
     *arena_add(&evidence->arena, evidence->peaks, evidence->peak_count, evidence->peak_cap) =
         row->peak;
     return NULL;
+}
+
+static const char *add_function(struct saved_reader *reader, const union row *row)
+{
+    if (row->function.gap == NULL && (row->function.name == NULL || row->function.table == NULL))
+        return "gap: a function without a name or a table needs one";
+    return evidence_add_function(reader->evidence, row->function) ? NULL : too_many;
+}
+
+static const char *add_change(struct saved_reader *reader, const union row *row)
+{
+    const struct evidence *evidence = reader->evidence;
+    const uint32_t count = evidence->function_count;
+    if (count == 0 || evidence->functions[count - 1].name == NULL ||
+        evidence->functions[count - 1].table == NULL)
+        return "a change of no function and table";
+    return evidence_add_change(reader->evidence, row->change) ? NULL : too_many;
 }
 
 static const char *add_incident(struct saved_reader *reader, const union row *row)
@@ -595,6 +638,8 @@ enum kind {
     CALLS,
     LEADER_GAP,
     PEAK,
+    FUNCTION,
+    CHANGE,
     INCIDENT,
     TABLE,
     SAMPLE,
@@ -624,6 +669,8 @@ static const struct {
     [CALLS] = {"instance_calls", calls_fields, add_calls},
     [LEADER_GAP] = {"leader_gap", leader_gap_fields, add_leader_gap},
     [PEAK] = {"at_risk", peak_fields, add_peak},
+    [FUNCTION] = {"function", function_fields, add_function},
+    [CHANGE] = {"change", change_fields, add_change},
     [INCIDENT] = {"incident", incident_fields, add_incident},
     [TABLE] = {"table", table_fields, add_table},
     [SAMPLE] = {"sample", time_fields, add_sample},
@@ -687,6 +734,11 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
     WRITE_ROWS(sink, CALLS, evidence->calls, evidence->calls_count);
     WRITE_ROWS(sink, LEADER_GAP, evidence->leader_gaps, evidence->leader_gap_count);
     WRITE_ROWS(sink, PEAK, evidence->peaks, evidence->peak_count);
+    for (uint32_t i = 0; i < evidence->function_count; i++) {
+        const struct evidence_function *function = &evidence->functions[i];
+        WRITE_ROWS(sink, FUNCTION, function, 1);
+        WRITE_ROWS(sink, CHANGE, function->changes, function->change_count);
+    }
     WRITE_ROWS(sink, INCIDENT, evidence->incidents.at, evidence->incidents.count);
     WRITE_ROWS(sink, TABLE, evidence->tables, evidence->table_count);
     WRITE_ROWS(sink, BALANCER, evidence->balancer_log.events, evidence->balancer_log.count);

@@ -12,6 +12,9 @@
 
 /* ---- One function and table ---- */
 
+static const char lost_unread[] =
+    "a replica has writes of a lost one that were in no stream that was read";
+
 struct account {
     struct change_question question;
     struct change_counts counts;
@@ -98,7 +101,7 @@ static struct account account_of(const struct audit *audit, struct aws_span span
     if (account.partial == NULL && read_ns < until_ns)
         account.partial = "a replica's newest records have not been read";
     if (account.partial == NULL && account.counts.unread)
-        account.partial = "a replica has writes of a lost one that were in no stream that was read";
+        account.partial = lost_unread;
     if (account.doubt == NULL && (account.counts.mixed || audit_overlaps(audit)))
         account.doubt = "tables of that name have been both replicas and separate tables";
     if (account.doubt == NULL && account.counts.lost > 0 && audit_may_be_deleted(audit))
@@ -297,13 +300,15 @@ static uint8_t index_of(const struct scenario_cluster *cluster, uint16_t id)
     return SCENARIO_REGION_NONE;
 }
 
-/* Adds the function with its changes. It gets none if even their counts are in doubt. */
+/* Adds the function with its changes. It gets none if even their counts are in doubt. Records that
+ * were lost with their Region's stream are no gap here, because they cannot fail the check. */
 static void list_changes(const struct audit *audit, const struct account *account,
                          struct evidence *evidence)
 {
-    struct evidence_function function = {
-        evidence_text(evidence, "%s", audit->function), evidence_text(evidence, "%s", audit->table),
-        .gap = account->doubt != NULL ? account->doubt : why_at_least(account)};
+    const char *partial = account->partial == lost_unread ? NULL : why_at_least(account);
+    struct evidence_function function = {evidence_text(evidence, "%s", audit->function),
+                                         evidence_text(evidence, "%s", audit->table),
+                                         .gap = account->doubt != NULL ? account->doubt : partial};
     for (uint32_t i = 0; i < CLUSTER_MAX; i++)
         function.regions |= (uint64_t)(audit->replicas[i].patterns != NULL) << i;
     if (!evidence_add_function(evidence, function) || account->doubt != NULL)

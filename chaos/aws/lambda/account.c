@@ -300,6 +300,18 @@ static uint8_t index_of(const struct scenario_cluster *cluster, uint16_t id)
     return SCENARIO_REGION_NONE;
 }
 
+/* Whether no trigger took the change, and it was made before its wiped Region had its triggers
+ * back. A strong table's record names no Region, so any wiped one may have made it. */
+static bool lacked_trigger(const struct audit *audit, const struct change_fate *fate,
+                           uint8_t region)
+{
+    for (uint32_t i = 0; i < CLUSTER_MAX && fate->takers == 0; i++)
+        if ((i == region || region == SCENARIO_REGION_NONE) &&
+            fate->made_ns <= audit->replicas[i].restored_ns)
+            return true;
+    return false;
+}
+
 /* Adds the function with its changes. It gets none if even their counts are in doubt. Records that
  * were lost with their Region's stream are no gap here, because they cannot fail the check. */
 static void list_changes(const struct audit *audit, const struct account *account,
@@ -309,8 +321,11 @@ static void list_changes(const struct audit *audit, const struct account *accoun
     struct evidence_function function = {evidence_text(evidence, "%s", audit->function),
                                          evidence_text(evidence, "%s", audit->table),
                                          .gap = account->doubt != NULL ? account->doubt : partial};
-    for (uint32_t i = 0; i < CLUSTER_MAX; i++)
+    for (uint32_t i = 0; i < CLUSTER_MAX; i++) {
         function.regions |= (uint64_t)(audit->replicas[i].patterns != NULL) << i;
+        if (audit->replicas[i].restored_ns == UINT64_MAX)
+            function.gap = "a wiped Region's trigger has not come back";
+    }
     if (!evidence_add_function(evidence, function) || account->doubt != NULL)
         return;
     uint32_t count;
@@ -320,6 +335,7 @@ static void list_changes(const struct audit *audit, const struct account *accoun
         numbers_raise(&fate->made_ns, evidence->began_ns);
         if (fate->arrived_ns != 0)
             numbers_raise(&fate->arrived_ns, fate->made_ns);
+        const uint8_t region = index_of(&evidence->scenario->cluster, fate->write.version.origin);
         const struct evidence_change change = {
             .item = fate->item,
             .made_ns = fate->made_ns,
@@ -327,11 +343,12 @@ static void list_changes(const struct audit *audit, const struct account *accoun
             .takers = fate->takers,
             .handlers = fate->handlers,
             .as_new = fate->as_new,
-            .region = index_of(&evidence->scenario->cluster, fate->write.version.origin),
-            .strong = fate->write.strong_log != 0,
+            .region = region,
+            .log_index = fate->write.strong_log != 0 ? fate->write.version.seq : 0,
+            .partition = fate->partition,
             .removal = fate->removal,
             .discarded = fate->discarded,
-            .never = fate->never};
+            .never = fate->never && !lacked_trigger(audit, fate, region)};
         if (!evidence_add_change(evidence, change))
             return;
     }

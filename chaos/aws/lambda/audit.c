@@ -134,7 +134,9 @@ static void on_described(void *context, const struct aws_reply *reply)
     replica->undescribed = table == NULL && strcmp(reply->error, "ResourceNotFoundException") != 0;
     bool serves = json_has_text(table, "TableStatus", "ACTIVE") ||
                   json_has_text(table, "TableStatus", "UPDATING");
-    if (serves && !json_get_flag(json_object_get(table, "StreamSpecification"), "StreamEnabled"))
+    bool restoring = serves && restore_mappings(replica, table);
+    if (serves && !restoring &&
+        !json_get_flag(json_object_get(table, "StreamSpecification"), "StreamEnabled"))
         replica->audit->blind = "a replica has had no stream for some time";
     else if (is_new && follower->arn != NULL)
         replica->audit->blind = "a replica's stream was replaced";
@@ -142,11 +144,9 @@ static void on_described(void *context, const struct aws_reply *reply)
         follow(replica, arn);
     else if (!is_new && !replica->undescribed)
         replica->looked_ns = replica->asked_ns;
-    if (is_new || replica->undescribed)
+    if (is_new || replica->undescribed || restoring)
         replica->read_ns = 0;
     pass_holding(replica);
-    if (serves && arn != NULL)
-        restore_mappings(replica->region, replica->audit->table, arn);
     json_each(other, json_object_get(table, "Replicas"))
         json_object_set_new(replica->audit->regions, json_get_text(other, "RegionName"),
                             json_true());
@@ -483,6 +483,7 @@ void audit_free(struct audit *audit)
         free(audit->replicas[i].holding);
         json_decref(audit->replicas[i].end);
         json_decref(audit->replicas[i].start);
+        json_decref(audit->replicas[i].stream);
         json_decref(audit->replicas[i].patterns);
     }
     change_tally_deinit(&audit->tally);

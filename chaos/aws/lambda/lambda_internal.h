@@ -93,7 +93,9 @@ struct audit {
         bool deleting;                  /* its whole table, which no holding has shown yet */
         struct change_holding *holding; /* the tally gets it once the stream is read to held_ns */
         uint64_t held_ns;
-        uint64_t looked_ns; /* it had no newer stream at this time */
+        json_t *stream;       /* its last StreamSpecification that was enabled; or NULL */
+        uint64_t restored_ns; /* when its mappings came back after a wipe; UINT64_MAX: they wait */
+        uint64_t looked_ns;   /* it had no newer stream at this time */
     } replicas[CLUSTER_MAX];
 };
 
@@ -144,8 +146,9 @@ void left_out_tell(const struct aws_region *region, json_t *lines);
 /* restore.c */
 /* Sets aside the Region's lasting mappings, which its wipe is about to delete. */
 void restore_note_wipe(struct lambda *lambda, const struct aws_region *region);
-/* Makes those of this table again, on its new stream. */
-void restore_mappings(struct aws_region *region, const char *table, const char *stream);
+/* Makes those of the replica again, after giving it a stream if it has come back without one.
+ * `table` is of DescribeTable, and serves. Returns whether they still wait for that stream. */
+bool restore_mappings(struct audit_replica *replica, const json_t *table);
 
 /* trigger.c */
 struct trigger *trigger_find(struct lambda *lambda, const json_t *mapping);

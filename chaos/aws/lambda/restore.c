@@ -31,22 +31,47 @@ static bool is_mapped(const struct aws_region *region, const char *stream, const
     return false;
 }
 
-/* A new mapping has no positions, so it reads the new stream from its first record. */
-void restore_mappings(struct aws_region *region, const char *table, const char *stream)
+/* Makes the mapping anew. It has no positions, so it reads the stream from its first record. */
+static void restore(struct aws_region *region, const json_t *old, const char *stream)
 {
-    json_t *wiped = json_object_get(lambda_get(region->cluster)->wiped, region->name);
-    json_t *all cleanup(json_release) = json_copy(wiped);
-    json_each_member(uuid, old, all) {
-        if (!json_has_text(old, "table", table))
-            continue;
-        json_object_del(wiped, uuid);
-        json_t *config = mapping_config(old);
-        if (is_mapped(region, stream, json_object_get(config, "FunctionArn")))
-            continue;
-        json_object_set_new(config, "EventSourceArn", json_string(stream));
-        json_t *mapping = json_pack("{s:O, s:s, s:O}", "config", config, "table", table, "regions",
-                                    json_object_get(old, "regions"));
-        if (aws_put(region, &lambda_mappings, uuid, mapping))
-            trigger_apply(region, mapping);
+    json_t *config = mapping_config(old);
+    if (is_mapped(region, stream, json_object_get(config, "FunctionArn")))
+        return;
+    json_object_set_new(config, "EventSourceArn", json_string(stream));
+    json_t *mapping =
+        json_pack("{s:O, s:O, s:O}", "config", config, "table", json_object_get(old, "table"),
+                  "regions", json_object_get(old, "regions"));
+    if (aws_put(region, &lambda_mappings, mapping_uuid(old), mapping))
+        trigger_apply(region, mapping);
+}
+
+bool restore_mappings(struct audit_replica *replica, const json_t *table)
+{
+    struct aws_region *region = replica->region;
+    json_t *stream = json_object_get(table, "StreamSpecification");
+    const char *arn = json_get_text(table, "LatestStreamArn");
+    const bool has_stream = arn != NULL && json_get_flag(stream, "StreamEnabled");
+    if (has_stream) {
+        json_decref(replica->stream);
+        replica->stream = json_incref(stream);
     }
+    json_t *wiped = json_object_get(replica->audit->lambda->wiped, region->name);
+    json_t *all cleanup(json_release) = json_copy(wiped);
+    bool waits = false;
+    json_each_member(uuid, old, all) {
+        if (!audit_covers(replica->audit, region, old))
+            continue;
+        waits = !has_stream;
+        replica->restored_ns = waits ? UINT64_MAX : uv_hrtime();
+        if (!waits) {
+            json_object_del(wiped, uuid);
+            restore(region, old, arn);
+        }
+    }
+    if (waits && replica->stream != NULL) /* a strong table's replica does not copy its stream */
+        aws_ask(region, "UpdateTable",
+                json_pack("{s:s, s:O}", "TableName", replica->audit->table, "StreamSpecification",
+                          replica->stream),
+                NULL, NULL);
+    return waits;
 }

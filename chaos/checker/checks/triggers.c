@@ -4,6 +4,8 @@
  * with a Region's data, are the price of an eventual table. */
 
 #include "chaos/checker/checks/checks.h"
+#include "chaos/history/items.h"
+#include "conflict/base/array.h"
 
 #define FILTER_ADVICE                                                                              \
     "Store the writing Region in each item, and give the function a trigger in each Region that "  \
@@ -21,7 +23,7 @@ static bool is_made_in(const struct evidence_change *change, uint64_t regions)
 /* Whether its Region stopped serving before the change had reached the others. */
 static bool was_stranded(const struct evidence *evidence, const struct evidence_change *change)
 {
-    for (uint32_t i = 0; i < evidence->fault_count && !change->strong; i++) {
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
         const struct evidence_fault *stop = &evidence->faults[i];
         if (measure_cuts_off_region(stop) && is_made_in(change, stop->regions) &&
             (stop->to_ns == 0 || change->made_ns < stop->to_ns) &&
@@ -66,18 +68,60 @@ static uint64_t count_new_twice(const struct evidence *evidence,
     return count;
 }
 
+struct strong_write {
+    uint64_t log_index;
+    uint32_t partition;
+    uint8_t region;
+};
+
+static int place_order(const void *a, const void *b)
+{
+    const struct strong_write *x = a, *y = b;
+    return x->partition != y->partition ? numbers_order(x->partition, y->partition)
+                                        : numbers_order(x->log_index, y->log_index);
+}
+
+/* Lists the journal's writes to a strong table by their places, because its stream does not say
+ * which Region took a write. The caller frees the list. */
+static struct strong_write *list_strong_writes(const struct evidence *evidence, const char *table,
+                                               uint32_t *ret_count)
+{
+    const struct versions *versions = evidence->versions;
+    struct strong_write *writes = xcalloc(versions != NULL ? versions->count : 1, sizeof(*writes));
+    const uint16_t name = versions != NULL ? versions_find_name(versions, bytes_text(table)) : 0;
+    uint32_t count = 0;
+    for (uint32_t i = 1; name != 0 && i < versions->count; i++) {
+        const struct versions_entry *entry = &versions->at[i];
+        if (entry->named && entry->mode == VERSIONS_STRONG &&
+            evidence->history.ops[entry->op].table == name)
+            writes[count++] =
+                (struct strong_write){entry->version.seq, versions->items[entry->item].partition,
+                                      history_writer(&evidence->history.ops[entry->op])};
+    }
+    qsort(writes, count, sizeof(*writes), place_order);
+    *ret_count = count;
+    return writes;
+}
+
 /* Counts the changes made outside a failing Region, if the function handled none of them, and some
  * of that Region's own. */
 static uint64_t count_ignored_elsewhere(const struct evidence *evidence,
                                         const struct evidence_function *function)
 {
     uint64_t made[SCENARIO_REGIONS_MAX] = {0}, served = 0;
+    uint32_t write_count;
+    struct strong_write *writes cleanup(array_free) =
+        list_strong_writes(evidence, function->table, &write_count);
     for (uint32_t i = 0; i < function->change_count; i++) {
         const struct evidence_change *change = &function->changes[i];
-        if (change->region == SCENARIO_REGION_NONE || change->made_ns <= evidence->began_ns)
+        const struct strong_write place = {change->log_index, .partition = change->partition};
+        const struct strong_write *write =
+            bsearch(&place, writes, write_count, sizeof(*writes), place_order);
+        const uint8_t region = write != NULL ? write->region : change->region;
+        if (region == SCENARIO_REGION_NONE || change->made_ns <= evidence->began_ns)
             continue;
-        made[change->region] += !change->never; /* that one is a problem of its own */
-        served |= (uint64_t)(change->handlers != 0) << change->region;
+        made[region] += !change->never; /* that one is a problem of its own */
+        served |= (uint64_t)(change->handlers != 0) << region;
     }
     for (uint32_t i = 0; i < evidence->fault_count && served != 0; i++) {
         const struct evidence_fault *fault = &evidence->faults[i];
@@ -158,7 +202,8 @@ void check_of_triggers(struct check_finding *finding)
         add_gap(finding, NULL, "this run did not record its triggers' calls", "Run it again.");
     for (uint32_t i = 0; i < evidence->function_count; i++) {
         const struct evidence_function *function = &evidence->functions[i];
-        add_damage(finding, function);
+        if (function->change_count > 0)
+            add_damage(finding, function);
         if (function->gap != NULL)
             add_gap(finding, function->name, function->gap,
                     function->table == NULL

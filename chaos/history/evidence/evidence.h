@@ -237,9 +237,11 @@ struct evidence_change {
     uint64_t takers;     /* a trigger of these Regions has read it for the function */
     uint64_t handlers;   /* a call with it has succeeded in these */
     uint64_t as_new;     /* those of the handlers in which it was an INSERT */
-    uint8_t region;      /* where it was made; SCENARIO_REGION_NONE: not known */
-    bool strong, removal, discarded;
-    bool never; /* it counts in `never_handled` */
+    uint64_t log_index;  /* in a strong table: its place in its partition's log; else 0 */
+    uint32_t partition;
+    uint8_t region; /* where it was made; SCENARIO_REGION_NONE in a strong table */
+    bool removal, discarded;
+    bool never; /* as in `never_handled`, unless its wiped Region had no trigger yet */
 };
 
 /* A function's triggers on one table. */

@@ -97,7 +97,7 @@ static void only_a_stop_strands_a_change_of_an_eventual_table(void **state)
     (void)state;
     for (int row = 0; row < 3; row++) {
         struct replicas *model = begin(row == 1 ? VERB_API_ERROR : VERB_PROCESS_KILL);
-        add(model, 1, US, STOP_NS - MS / 2, IN_US | IN_EU)->strong = row == 2;
+        add(model, 1, row == 2 ? SCENARIO_REGION_NONE : US, STOP_NS - MS / 2, IN_US | IN_EU);
         expect(model, row == 0 ? CHECK_PASSED : CHECK_FAILED, row != 0);
     }
 }
@@ -154,6 +154,25 @@ static void a_run_without_deliveries_is_unknown_if_it_had_functions(void **state
         replicas_settle(model);
         replicas_judge(model);
         assert_int_equal(model->outcome.findings->result, functions ? CHECK_UNKNOWN : CHECK_PASSED);
+        replicas_free(model);
+    }
+}
+
+static void the_journal_says_where_a_strong_change_was_made(void **state)
+{
+    (void)state;
+    for (int both = 0; both < 2; both++) {
+        struct replicas *model = begin(VERB_PROCESS_KILL);
+        model->mode = TABLE_STRONG;
+        for (uint8_t region = US; region <= EU; region++) {
+            const uint64_t handlers = region == US || both ? 1u << region : 0;
+            add(model, region, SCENARIO_REGION_NONE, MS, handlers)->log_index =
+                replicas_request(model, region, OP_PUT_ITEM, region, JOURNAL_DONE)
+                    ->item.version.seq;
+        }
+        replicas_settle(model);
+        replicas_judge(model);
+        expect_of(&model->evidence, both ? CHECK_PASSED : CHECK_FAILED, !both);
         replicas_free(model);
     }
 }
@@ -225,6 +244,7 @@ int main(void)
         cmocka_unit_test(a_threshold_replaces_only_its_part),
         cmocka_unit_test(changes_beyond_the_limit_are_a_gap),
         cmocka_unit_test(a_run_without_deliveries_is_unknown_if_it_had_functions),
+        cmocka_unit_test(the_journal_says_where_a_strong_change_was_made),
         cmocka_unit_test(drawn_deliveries_agree_with_their_ledger),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

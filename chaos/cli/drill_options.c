@@ -122,7 +122,8 @@ const struct option_row drill_options[] = {
      "the cluster", MEMBER(no_sandbox), .key = ""},
     {"sandbox", NULL, "Stop if this machine forbids the sandbox (default: go on without it)",
      MEMBER(sandbox)},
-    {"accept", "WAIVER", "Let a check fail: CHECK[=NAME][@OUTAGE], or " DRILL_WAIVER_NO_SANDBOX "; repeatable",
+    {"accept", "WAIVER", "Let a check fail: CHECK[=NAME][@OUTAGE], or " DRILL_WAIVER_NO_SANDBOX
+     "; repeatable",
      MEMBER(waivers)},
     {"tolerate", "SHARE", "Ignore this share of lone failures in the outage errors (default: 1%)",
      MEMBER(plan.tolerate)},

@@ -27,9 +27,9 @@ static bool is_of_recovery(const struct outcome_expect *found)
                      (scenario_metric_info(metric)->timing && metric != METRIC_BOTH_WROTE);
 }
 
-/* Whether the threshold holds without these names' operations. If not, `ret_worst` gets the name
- * that is then in the way, or NULL. */
-static bool holds_without(const struct outcome *outcome, const struct scenario_expect *expect,
+/* Whether the threshold holds without these names' operations, or with NULL whether all others have
+ * recovered. If not, `ret_worst` gets the name that is then in the way, or NULL. */
+static bool holds_without(const struct outcome *outcome, const struct outcome_expect *threshold,
                           struct scenario_texts names, const char **ret_worst)
 {
     struct outcome rest = *outcome;
@@ -37,18 +37,20 @@ static bool holds_without(const struct outcome *outcome, const struct scenario_e
     rest.operations = (struct operation_figures){.left_out = names};
     measure_operations(&rest);
     measure_operations_outages(&rest);
+    const struct naming *naming = &outcome->operations.naming;
     const uint8_t worst = rest.operations.figures.most.name;
-    const bool holds =
-        instant_compare(&rest, measure_expect(&rest, expect), expect) == THRESHOLD_HOLDS;
-    *ret_worst =
-        worst < outcome->operations.naming.count ? outcome->operations.naming.names[worst] : NULL;
+    const bool holds = threshold == NULL
+                           ? measure_find_unrecovered(&rest) == NULL
+                           : instant_compare(&rest, measure_expect(&rest, threshold->expect),
+                                             threshold->expect) == THRESHOLD_HOLDS;
+    *ret_worst = worst < naming->count ? naming->names[worst] : NULL;
     arena_deinit(&rest.arena);
     return holds;
 }
 
-/* A threshold is about all names. Their waivers cover it if it holds without them, and its subject
- * is a further name without which it would. */
-static void judge_threshold(struct check_finding *finding, struct outcome_expect *found)
+/* Adds a problem that is about all names. Their waivers cover it if it is gone without them, and
+ * its subject is a further name without which it would be. */
+static void add_of_all(struct check_finding *finding, struct check_problem problem)
 {
     const struct outcome *outcome = finding->outcome;
     const struct scenario_checks *checks = &outcome->scenario->checks;
@@ -58,15 +60,13 @@ static void judge_threshold(struct check_finding *finding, struct outcome_expect
     for (uint32_t i = 0; i < checks->waiver_count; i++)
         if (checks->waivers[i].check == CHECK_RECOVERY && checks->waivers[i].subject != NULL)
             names[count++] = (waiver = &checks->waivers[i])->subject;
-    struct check_problem problem = {found->result == THRESHOLD_BROKEN ? CHECK_FAILED
-                                                                      : CHECK_UNKNOWN,
-                                    .metric = found->expect->metric, .threshold = found};
     if (outcome_has_operations(outcome) && outcome->operations.naming.count > 1) {
-        if (holds_without(outcome, found->expect, (struct scenario_texts){names, count}, &worst))
+        if (holds_without(outcome, problem.threshold, (struct scenario_texts){names, count},
+                          &worst))
             problem.waiver = waiver;
         else if ((names[count] = worst) != NULL &&
-                 holds_without(outcome, found->expect, (struct scenario_texts){names, count + 1},
-                               &ignored))
+                 holds_without(outcome, problem.threshold,
+                               (struct scenario_texts){names, count + 1}, &ignored))
             problem.subject = worst;
     }
     check_add(finding, problem);
@@ -141,16 +141,23 @@ static void judge_evidence(struct check_finding *finding)
                          "table and no replica, so it has none of the failed Region's items.",
                          foreign.name, outcome->scenario->cluster.region[foreign.other].name),
             "Make it one global table with a replica in each Region.");
-    if (measure_doubts_operations(outcome) || untested_lacks_sandbox(outcome))
-        check_add(finding, (struct check_problem){CHECK_UNKNOWN, .metric = METRIC_FAILOVER});
+    const struct check_problem doubt = {CHECK_UNKNOWN, .metric = METRIC_FAILOVER};
+    if (measure_lacks_operations(outcome) || untested_lacks_sandbox(outcome))
+        check_add(finding, doubt);
+    else if (measure_doubts_operations(outcome))
+        add_of_all(finding, doubt);
 }
 
 void check_of_recovery(struct check_finding *finding)
 {
     struct outcome *outcome = finding->outcome;
-    for (uint32_t i = 0; i < outcome->expect_count; i++)
-        if (outcome->expects[i].result != THRESHOLD_HOLDS && is_of_recovery(&outcome->expects[i]))
-            judge_threshold(finding, &outcome->expects[i]);
+    for (struct outcome_expect *found = outcome->expects;
+         found < outcome->expects + outcome->expect_count; found++)
+        if (found->result != THRESHOLD_HOLDS && is_of_recovery(found))
+            add_of_all(finding,
+                       (struct check_problem){found->result == THRESHOLD_BROKEN ? CHECK_FAILED
+                                                                                : CHECK_UNKNOWN,
+                                              .metric = found->expect->metric, .threshold = found});
     const uint64_t rejected = judge_rejected(finding);
     for (uint8_t name = 0; name < outcome->operations.naming.count; name++)
         if (!(rejected >> name & 1))

@@ -8,10 +8,6 @@
 #include "chaos/checker/measure/measure.h"
 #include "conflict/base/array.h"
 
-/* A worker has made a write that ends more than this after its operation. The margin allows for
- * programs whose clocks count whole milliseconds. */
-#define WORKER_LAG_NS UINT64_C(3000000)
-
 #define WORD(name, text) text,
 const char *const affected_harms[] = {HARMS(WORD)};
 
@@ -132,7 +128,8 @@ static void judge_success(struct study *study, const struct operation *row)
     const bool has_count = !habit->varies && habit->tables != 0;
     const bool has_fewer = trace.stored_ns == 0 || (has_count && !trace.uncounted &&
                                                     trace.items - trace.unfinished < habit->items);
-    const bool may_be_queued = habit->lag_ns > WORKER_LAG_NS && habit->last_ns < row->start_ns;
+    const bool has_worker = habit->lag_ns > OPERATION_CLOCK_MARGIN_NS;
+    const bool may_be_queued = has_worker && habit->last_ns < row->start_ns;
     if (has_count && trace.items > habit->items)
         affected_add(&study->tracer, HARM_DUPLICATED, false);
     else if (has_fewer && !was_refused(study, row, &trace) && !is_cut_short(study, row))

@@ -199,7 +199,9 @@ uint64_t measure_instance_absence_ns(const struct outcome *outcome, uint8_t regi
 
 /* measure_operations.c: the tightest threshold on the failover time, or 0. */
 uint64_t measure_failover_threshold_ns(const struct scenario_expects *expects);
-/* Whether a pass is ruled out, because operations are unread or have not recovered in time. */
+/* Whether some operations are unread, or were sent late. */
+bool measure_lacks_operations(const struct outcome *outcome);
+/* Whether a pass is ruled out by that, or because they have not recovered in time. */
 bool measure_doubts_operations(const struct outcome *outcome);
 
 /* Whether the fault keeps all clients from its Regions, and does not just fail some requests. */

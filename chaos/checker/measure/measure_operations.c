@@ -148,16 +148,18 @@ static uint32_t count_contradicted(const struct outcome *outcome)
     }
     numbers_sort(bad, bad_count);
     numbers_sort(good, good_count);
-    operations_each(row, &outcome->evidence->operations)
-        numbers_raise(
-            &ends[numbers_below(bad, bad_count, row->start_ns)][row->outcome == OPERATION_OK],
-            row->end_ns);
+    operations_each(row, &outcome->evidence->operations) {
+        const uint64_t margin_ns = row->outcome == OPERATION_OK ? 0 : OPERATION_CLOCK_MARGIN_NS;
+        numbers_raise(&ends[numbers_below(bad, bad_count, numbers_since(margin_ns, row->start_ns))]
+                           [row->outcome == OPERATION_OK],
+                      row->end_ns + margin_ns);
+    }
     for (uint32_t i = 0; i < bad_count; i++) {
         numbers_raise(&fails_ns, ends[i][0]);
         numbers_raise(&succeeds_ns, ends[i][1]);
-        count +=
-            succeeds_ns > bad[i] && fails_ns < bad[i] &&
-            numbers_below(good, good_count, bad[i]) == numbers_below(good, good_count, succeeds_ns);
+        count += succeeds_ns > bad[i] && fails_ns < bad[i] &&
+                 numbers_below(good, good_count, bad[i]) ==
+                     numbers_below(good, good_count, succeeds_ns + OPERATION_CLOCK_MARGIN_NS);
     }
     return count;
 }
@@ -284,10 +286,15 @@ const struct disturbance *measure_find_unrecovered(const struct outcome *outcome
     return NULL;
 }
 
-bool measure_doubts_operations(const struct outcome *outcome)
+bool measure_lacks_operations(const struct outcome *outcome)
 {
     return outcome->evidence->operations.unread.count > 0 ||
-           evidence_missed_rate(outcome->evidence) ||
+           evidence_missed_rate(outcome->evidence);
+}
+
+bool measure_doubts_operations(const struct outcome *outcome)
+{
+    return measure_lacks_operations(outcome) ||
            (outcome->scenario->workload.must_recover && measure_find_unrecovered(outcome) != NULL);
 }
 

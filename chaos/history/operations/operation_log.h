@@ -35,6 +35,9 @@ enum {
 
 #define OPERATIONS_MERGE_MOST_NS UINT64_C(16000000000) /* between the ends of merged ones */
 
+/* How far the times that a program reports may be off, as with a clock of whole milliseconds. */
+#define OPERATION_CLOCK_MARGIN_NS UINT64_C(3000000)
+
 /* One operation, or `count` merged ones from the first start to the last end. */
 struct operation {
     uint64_t start_ns, end_ns;

@@ -157,6 +157,9 @@ void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, stru
             ret->of[at->number].name = share(ret, name != NULL ? name : OTHER);
     }
     find_usual_rejections(candidates, count, ret);
+    operations_each(row, log)
+        if (operation_is_redirect(row) && row->end_ns <= calm_until_ns)
+            ret->redirected[row->location] |= UINT64_C(1) << ret->of[row->name].name;
 }
 
 struct operation naming_apply(const struct naming *naming, struct operation operation)
@@ -164,5 +167,8 @@ struct operation naming_apply(const struct naming *naming, struct operation oper
     if (operation.outcome == OPERATION_REJECTED && naming->of[operation.name].rejects)
         operation.outcome = OPERATION_OK;
     operation.name = naming->of[operation.name].name;
+    if (operation_is_redirect(&operation) &&
+        (naming->redirected[operation.location] >> operation.name & 1) == 0)
+        operation.outcome = OPERATION_FAILED;
     return operation;
 }

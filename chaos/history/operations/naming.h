@@ -18,7 +18,10 @@ struct naming {
         uint8_t name;
         bool rejects;              /* a rejection is its usual response, and so a success */
     } of[OPERATION_TEXTS_MAX + 1]; /* by operation.name */
+    /* By operation.location: the set of the names that were redirected there in the calm. */
+    uint64_t redirected[OPERATION_TEXTS_MAX + 1];
 };
+_Static_assert(NAMES_MAX <= 64, "a set of names is one word");
 
 /* Adds the name of an HTTP request, and returns its number: its method and its path, with `*` for
  * each segment like an id. If `names` is full, it gets the name that its method shares. */

@@ -95,6 +95,12 @@ static inline struct operation operation_make(enum operation_outcome outcome, ui
         start_ns, end_ns, end_ns - start_ns, .count = 1, .outcome = outcome & 15, .name = name};
 }
 
+/* Whether the response sends its user elsewhere. A 304 only confirms the user's copy. */
+static inline bool operation_is_redirect(const struct operation *row)
+{
+    return row->status / 100 == 3 && row->status != 304;
+}
+
 /* The start of its last operation. Of merged ones, only their end bounds that. */
 static inline uint64_t operation_last_start_ns(const struct operation *row)
 {

@@ -15,7 +15,7 @@ void user_request_set_kind(struct operation_log *log, enum user_kind kind, uint1
                    : kind == USER_LEFT         ? OPERATION_LEFT
                                                : OPERATION_UNFINISHED;
     row->status = user_is_good(kind) || kind == USER_FAILED ? status : 0;
-    if (kind == USER_FAILED || kind == USER_CLIENT_ERROR)
+    if (kind == USER_FAILED || kind == USER_CLIENT_ERROR || operation_is_redirect(row))
         row->error =
             operation_texts_add(&log->errors, bytes_text(text_phrase("status %d", status).text));
     else if (kind == USER_REFUSED)

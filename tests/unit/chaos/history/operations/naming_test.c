@@ -108,6 +108,37 @@ static void rare_routes_share_a_name_and_usual_rejections_succeed(void **state)
     }
 }
 
+static void only_a_usual_redirect_succeeds(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name, *location;
+        uint16_t status;
+        uint64_t at_ns;
+        enum operation_outcome outcome;
+    } cases[] = {{"POST /orders", "/orders/17", 303, CALM_NS, OPERATION_OK},
+                 {"GET /account", "", 200, CALM_NS, OPERATION_OK},
+                 {"POST /orders", "/orders/18?new", 302, CALM_NS + 1, OPERATION_OK},
+                 {"POST /orders", "/login", 303, CALM_NS + 1, OPERATION_FAILED},
+                 {"GET /account", "/orders/17", 307, CALM_NS + 1, OPERATION_FAILED},
+                 {"GET /account", "?login", 302, CALM_NS + 1, OPERATION_FAILED},
+                 {"GET /account", "", 304, CALM_NS + 1, OPERATION_OK}};
+    struct operation_log log cleanup(operation_log_deinit) = {.source = OPERATIONS_OF_BALANCER};
+    struct buf scratch cleanup(buf_deinit) = {0};
+    struct arena arena cleanup(arena_deinit) = {0};
+    struct naming naming;
+    for (size_t i = 0; i < array_len(cases); i++) {
+        add(&log, cases[i].name, OPERATION_OK, cases[i].at_ns, 1);
+        log.rows[i].count = 3;
+        log.rows[i].status = cases[i].status;
+        log.rows[i].location =
+            naming_add_location(&log.locations, bytes_text(cases[i].location), &scratch);
+    }
+    naming_choose(&log, CALM_NS, &arena, &naming);
+    for (size_t i = 0; i < array_len(cases); i++)
+        assert_int_equal(naming_apply(&naming, log.rows[i]).outcome, cases[i].outcome);
+}
+
 static void the_rarest_of_too_many_names_are_shared(void **state)
 {
     (void)state;
@@ -131,6 +162,7 @@ int main(void)
         cmocka_unit_test(a_redirect_keeps_only_its_path),
         cmocka_unit_test(paths_beyond_the_limit_share_the_name_of_rare_ones),
         cmocka_unit_test(rare_routes_share_a_name_and_usual_rejections_succeed),
+        cmocka_unit_test(only_a_usual_redirect_succeeds),
         cmocka_unit_test(the_rarest_of_too_many_names_are_shared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -269,12 +269,11 @@ static void on_request(void *context, struct relay_request *request)
 }
 
 /* Whether a user who leaves was waiting for the rest of the response. Others want only its head, or
- * leave a stream that flows as it did before. */
+ * leave a stream of events. */
 static bool has_stalled(const struct relay_result *result, uint64_t now_ns)
 {
-    uint64_t due_ns = result->sized ? result->began_ns + result->first_wait_ns
-                                    : result->heard_ns + result->longest_wait_ns;
-    return !result->endless && now_ns >= due_ns + SILENCE_SLACK_NS;
+    return !result->endless &&
+           now_ns >= result->began_ns + result->first_wait_ns + SILENCE_SLACK_NS;
 }
 
 static enum user_kind kind_of(const struct instance *instance, const struct relay_result *result,
@@ -297,27 +296,25 @@ static enum user_kind kind_of(const struct instance *instance, const struct rela
     return result->status == 101 ? USER_UPGRADED : USER_GOOD;
 }
 
-/* For how long the user has heard nothing. A stream of events may be silent by itself, so there
- * only a pause of the instance counts. */
+/* Returns the present silence of a stream of events. Such a stream may be silent by itself, so only
+ * a pause of the instance counts. */
 static uint64_t silence_ns(const struct instance *instance, const struct relay_result *result,
                            uint64_t now_ns)
 {
     uint64_t from_ns = result->heard_ns;
-    if (result->endless && instance->state != INSTANCE_PAUSED &&
-        instance->resumed_ns + SILENCE_SLACK_NS < now_ns)
+    if (instance->state != INSTANCE_PAUSED && instance->resumed_ns + SILENCE_SLACK_NS < now_ns)
         return 0;
-    numbers_raise(&from_ns, result->endless ? instance->paused_ns : 0);
+    numbers_raise(&from_ns, instance->paused_ns);
     return now_ns > from_ns ? now_ns - from_ns : 0;
 }
 
-/* The longest such time of a response that has come. A stream that flows makes nobody wait. */
-static uint64_t wait_ns(const struct instance *instance, const struct relay_result *result)
+/* Returns the longest such silence that has ended, or the wait for the stream's head. */
+static uint64_t past_silence_ns(const struct instance *instance, const struct relay_result *result)
 {
     uint64_t ns = result->longest_wait_ns;
     bool was_paused =
         result->began_ns < instance->resumed_ns && instance->paused_ns < instance->resumed_ns;
-    if (result->endless)
-        numbers_lower(&ns, was_paused ? instance->resumed_ns - instance->paused_ns : 0);
+    numbers_lower(&ns, was_paused ? instance->resumed_ns - instance->paused_ns : 0);
     numbers_raise(&ns, result->first_wait_ns);
     return ns;
 }
@@ -366,7 +363,8 @@ static void on_closed(void *context, const struct relay_result *result)
                                 (struct routing_user){request->connection, (uint8_t)request->note});
 }
 
-/* A stream that breaks was good until it fell silent. */
+/* Logs a request with its whole wait. A stream of events that breaks was good until it fell silent.
+ */
 static void on_ended(void *context, const struct relay_result *result)
 {
     struct instances *instances = context;
@@ -386,11 +384,11 @@ static void on_ended(void *context, const struct relay_result *result)
     instance->bad += !user_is_good(kind);
     if (user_is_good(kind))
         instances->served_ns = now_ns;
-    bool is_whole_wait =
-        kind == USER_FAILED || result->sized || result->request->note == SENDER_USER;
-    uint64_t ns = user_is_good(kind) ? wait_ns(instance, result)
-                  : is_whole_wait    ? now_ns - result->began_ns
-                                     : silence_ns(instance, result, now_ns);
+    uint64_t ns = now_ns - result->began_ns;
+    if (result->endless && user_is_good(kind))
+        ns = past_silence_ns(instance, result);
+    else if (result->endless && kind != USER_FAILED && result->request->note != SENDER_USER)
+        ns = silence_ns(instance, result, now_ns);
     log_operation(instance, result, kind, ns);
 }
 
@@ -412,8 +410,11 @@ static void add_waiting(void *context, const struct relay_result *result)
     struct operation_log *log = context;
     const struct instance *instance = container_of(result->target, struct instance, target);
     uint64_t now_ns = instance->instances->loop->mono_ns;
-    uint64_t ns = silence_ns(instance, result, now_ns);
-    numbers_raise(&ns, wait_ns(instance, result));
+    uint64_t ns = now_ns - result->began_ns;
+    if (result->endless) {
+        ns = silence_ns(instance, result, now_ns);
+        numbers_raise(&ns, past_silence_ns(instance, result));
+    }
     (void)operation_log_add(log, operation_of(instance, result, ns));
 }
 

@@ -154,7 +154,6 @@ static bool pass(struct side *from, struct side *to)
     if (from == pair->server && !from->head_passed) {
         pair->result.endless = bytes_starts_with(raw_head_find(bytes, "content-type"),
                                                  bytes_literal("text/event-stream"));
-        pair->result.sized = raw_head_find(bytes, "content-length").len > 0;
         if (pair->result.status / 100 == 3) {
             buf_reset(&pair->location);
             buf_append_bytes(&pair->location, raw_head_find(bytes, "location"));

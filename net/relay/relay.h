@@ -51,7 +51,6 @@ struct relay_result {
     enum relay_end end;
     int status;            /* 0: no answer has begun */
     bool endless;          /* the answer is a stream of server-sent events */
-    bool sized;            /* it has a Content-Length, and so is no stream */
     struct bytes location; /* the header of a redirect; else empty */
     uint64_t began_ns;     /* when the request's head was whole */
     uint64_t heard_ns;     /* when the last bytes of the answer passed; began_ns if none did */

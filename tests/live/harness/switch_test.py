@@ -154,6 +154,14 @@ class Switch(unittest.TestCase):
         self.cluster.wait_for(USA, bad=1)
         self.assertGreaterEqual(least(), seen)
 
+    def test_a_response_that_drips_is_one_wait_unless_it_is_a_stream_of_events(self):
+        self.addCleanup(self.cluster.ask, "POST", "/v1/reset")
+        for kind, is_one_wait in (b"text/event-stream", False), (b"application/json", True):
+            self.cluster.ask("POST", "/v1/reset")
+            self.read(self.send(post(b"/drip", OK + b"Content-Type: %s\r\n\r\n" % kind)))
+            wait = self.cluster.report()["figures"]["failover"]
+            self.assertEqual(wait >= 1, is_one_wait, wait)
+
     def test_a_user_who_leaves_a_stalled_answer_was_not_served(self):
         for count, rest in enumerate((b"Content-Length: 6\r\n\r\none", CHUNKED + b"6\r\none"), 1):
             with self.send(post(b"/stall", OK + rest)) as connection:

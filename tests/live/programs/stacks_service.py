@@ -94,6 +94,13 @@ class Service(BaseHTTPRequestHandler):
         self.on_raw()
         self.rfile.read()
 
+    def on_drip(self):
+        """Like /raw, but then sends 20 more bytes over a second."""
+        self.on_raw()
+        for _ in range(20):
+            time.sleep(0.05)
+            self.wfile.write(b".")
+
     def on_endless(self):
         self.wfile.write(b"HTTP/1.1 200 OK\r\n\r\nmore to come")
         self.rfile.read()

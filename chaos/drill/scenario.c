@@ -13,6 +13,7 @@
 #include "conflict/base/check.h"
 
 enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120 };
+#define COLD_START_MAX "15s" /* for which the outage waits */
 
 /* ---- Thresholds ---- */
 
@@ -128,6 +129,15 @@ static json_t *before_of(const struct drill_plan *plan, uint64_t seed)
                          : json_sprintf("%" PRIu64 "ms", ns_of(plan->before) / 1000000 + shift_ms);
 }
 
+/* Returns the condition that delays the outage, or NULL. A cold start that reached into the outage
+ * would count as its failover time. */
+static json_t *warmth_of(const struct drill_plan *plan)
+{
+    return json_object_get(plan->parts, "service") != NULL
+               ? json_pack("{s:b, s:s}", "warm", true, "timeout", COLD_START_MAX)
+               : NULL;
+}
+
 /* `to` may be NULL. */
 static json_t *fault_of(const char *text, const char *region, const char *to)
 {
@@ -189,7 +199,10 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
     put(",\n  \"setup\": ", command_of(plan->setup, plan->setup_words), to);
     put(",\n  \"setup_timeout\": ", json_string(plan->setup_timeout), to);
     put(",\n  \"phases\": [\n    ", start_of(plan), to);
-    put(next_phase, json_pack("{s:s, s:o}", "name", "before", "for", before_of(plan, seed)), to);
+    put(next_phase,
+        json_pack("{s:s, s:o, s:o*}", "name", "before", "for", before_of(plan, seed), "until",
+                  warmth_of(plan)),
+        to);
     if (outage->earlier_fault != NULL)
         put(next_phase,
             json_pack("{s:s, s:o, s:[o]}", "name", "degraded", "for",

@@ -40,6 +40,8 @@ static void observe_load(struct run *run, struct engine_load *ret)
                   (instances_have_served(run->cluster.instances, engine->phase_ns) ||
                    operations_file_has_success(run, engine->phase_ns)) &&
                   !setup_check_awaits_success(run);
+    ret->cold = run->stage == STAGE_PHASES && engine_phase(engine)->until.warm &&
+                instances_are_cold(run->cluster.instances);
     if (engine_awaits_homes(engine, run->loop.mono_ns))
         ret->homes_written =
             home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);

@@ -225,6 +225,14 @@ static void await_load(struct engine *engine, const struct engine_input *input)
         end_phases(engine, true);
 }
 
+/* Waits for the end of cold starts. It goes on at its timeout, because some services always have a
+ * slow request open. */
+static void await_warmth(struct engine *engine, const struct engine_input *input)
+{
+    if (!input->load.cold || is_overdue(engine))
+        next_phase(engine, input, false);
+}
+
 /* Waits for leaders or equal replicas. Replicas can be compared only while the clients rest. */
 static void await_replicas(struct engine *engine, const struct engine_input *input)
 {
@@ -272,6 +280,8 @@ static void advance_phase(struct engine *engine, const struct engine_input *inpu
         next_phase(engine, input, false);
     else if (waits && (until->homes_written != 0 || until->served || until->writes != 0))
         await_load(engine, input);
+    else if (waits && until->warm)
+        await_warmth(engine, input);
     else if (waits)
         await_replicas(engine, input);
 }

@@ -46,6 +46,7 @@ struct engine_load {
     uint64_t writes_in[SCENARIO_REGIONS_MAX]; /* likewise, of a program */
     bool served;                    /* a user's operation has succeeded since `phase_ns` */
     enum engine_wait homes_written; /* likewise; needed only while engine_awaits_homes */
+    bool cold;                      /* an open request to the service is over a second old */
     bool program_ended;
     bool step_done;                       /* the command of ACTION_RUN_STEP has succeeded */
     bool drained;                         /* after ACTION_DRAIN: nothing sends requests any more */

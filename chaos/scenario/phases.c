@@ -58,10 +58,10 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         return;
     bool others =
         until->converged || until->caught_up || until->leaders || until->homes_written != 0;
-    if (!others && !until->served && until->writes == 0)
+    if (!others && !until->served && !until->warm && until->writes == 0)
         reader_fail(reader, node,
-                    "nothing to wait for: expected converged, caught_up, leaders, served, writes "
-                    "or homes_written");
+                    "nothing to wait for: expected converged, caught_up, leaders, served, warm, "
+                    "writes or homes_written");
     if (until->homes_written != 0 && (until->converged || until->caught_up))
         reader_fail(reader, node,
                     "clients rest while a phase waits for equal Regions: give homes_written a "
@@ -73,6 +73,10 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         reader_fail(reader, node, "give `served` a phase of its own");
     if (until->writes != 0 && (others || until->served))
         reader_fail(reader, node, "give `writes` a phase of its own");
+    if (until->warm && (others || until->served || until->writes != 0))
+        reader_fail(reader, node, "give `warm` a phase of its own");
+    if (until->warm && reader->scenario->service.regions == 0)
+        reader_fail(reader, node_find(node, "warm"), "this needs a `service`");
     if (until->served && reader->scenario->service.regions == 0)
         until->writes = 1; /* the program may report no operations */
     if (until->regions != 0 &&

@@ -307,6 +307,7 @@ struct scenario_until {
     bool caught_up;        /* every member serves and has applied all (strong mode) */
     bool leaders;          /* every group has a serving leader (strong mode) */
     bool served;           /* an operation succeeds in the phase, or `writes` is met */
+    bool warm;             /* no request has been open for over a second; a timeout is no failure */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
     uint64_t writes;       /* so many are acknowledged in the phase */
     uint8_t regions;       /* bits: only their writes count; 0: all do */

@@ -478,6 +478,11 @@ static const struct field until_fields[] = {
      .standard = "false",
      .help =
          "A user's operation has succeeded in this phase. Without a service, a write counts too"},
+    {.key = "warm",
+     .type = FIELD_BOOL,
+     OF(scenario_until, warm),
+     .standard = "false",
+     .help = "No open request to the service is over a second old"},
     {.key = "writes",
      .type = FIELD_WHOLE,
      OF(scenario_until, writes),
@@ -498,7 +503,7 @@ static const struct field until_fields[] = {
      .min = 100 * MS_NS,
      .max = SCENARIO_HOUR_NS,
      .standard = "60s",
-     .help = "The run fails when it takes longer"},
+     .help = "The run fails when it takes longer. After a wait for `warm`, it goes on"},
 };
 const struct shape scenario_shape_until = {until_fields, array_len(until_fields)};
 

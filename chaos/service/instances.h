@@ -112,6 +112,8 @@ const char *instances_url(const struct instances *instances);
 json_t *instances_describe(struct instances *instances, uint32_t seconds);
 json_t *instance_describe(const struct instance *instance);
 bool instances_have_served(const struct instances *instances, uint64_t since_ns);
+/* Whether a request has been open for over a second. A stream of events that has begun is none. */
+bool instances_are_cold(const struct instances *instances);
 struct instances_attempts instances_attempts(const struct instances *instances);
 /* Logs a failed request that the sender could not send, because too many were open. `line` is its
  * method and its path. */

@@ -418,6 +418,19 @@ static void add_waiting(void *context, const struct relay_result *result)
     (void)operation_log_add(log, operation_of(instance, result, ns));
 }
 
+static void find_oldest(void *began_ns, const struct relay_result *result)
+{
+    if (!result->endless)
+        numbers_lower(began_ns, result->began_ns);
+}
+
+bool instances_are_cold(const struct instances *instances)
+{
+    uint64_t began_ns = UINT64_MAX;
+    relay_visit(instances->relay, find_oldest, &began_ns);
+    return numbers_since(began_ns, instances->loop->mono_ns) > USER_PATIENCE_NS;
+}
+
 void instances_copy_logs(struct instances *instances, uint64_t since_ns, struct balancer_log *log,
                          struct operation_log *operations)
 {

@@ -132,6 +132,11 @@ class Service(BaseHTTPRequestHandler):
         dynamodb("UpdateItem", str(time.time()), TableName=table)
         self.answer(int(status))
 
+    def on_cold(self, seconds):
+        """Like /put/orders, but the instance's second such request takes so long."""
+        time.sleep(float(seconds) if seen.count(self.path) == 2 else 0)
+        self.on_put("orders")
+
     def on_connect(self, host):
         """Only for the sandbox. It trusts no certificate."""
         try:

@@ -233,6 +233,10 @@ class Outcomes(Runs):
                           ("GET /put/orders", "ok")})
         self.assertGreater(min(each["end_ns"] - each["start_ns"] for each in ended if "sleep" in each["name"]), 0.5e9)
 
+    def test_the_outage_waits_for_a_cold_start(self):
+        self.finish(self.start(*self.drill("isolated", "--request", "GET /cold/4", "--before", "2s", "--for", "1s",
+                                           "--after", "1s", "--rto", "1500ms")), PASS)
+
     def test_a_route_with_only_4xx_cannot_pass(self):
         self.finish(self.start(*self.drill("crash", "--request", "GET /put/orders", "--request", "GET /status/404")),
                     UNKNOWN)

@@ -126,6 +126,23 @@ static void stop_if_must_hold_without_a_break(void **state)
     expect_until(9000, "2200 stop_if end drain");
 }
 
+static void a_wait_for_cold_starts_has_a_limit_and_fails_nothing(void **state)
+{
+    (void)state;
+    static const char yaml[] = PROGRAM "service: {exec: a}, phases: [{for: 1s, until: {warm: true, "
+                                       "timeout: 3s}}, {for: 9s, faults: [{" KILL "}]}]";
+    start(yaml);
+    expect_until(2000, "0 begin phase; 1000 end phase fault0");
+    start(yaml);
+    seen.load.cold = true;
+    expect_until(2000, "0 begin phase");
+    seen.load.cold = false;
+    expect_until(3000, "2100 end phase fault0");
+    start(yaml);
+    seen.load.cold = true;
+    expect_until(5000, "0 begin phase; 4000 end phase fault0");
+}
+
 static void a_phase_counts_only_its_own_writes(void **state)
 {
     (void)state;
@@ -321,6 +338,7 @@ int main(void)
         cmocka_unit_test(strong_tables_need_leaders_first),
         cmocka_unit_test(faults_begin_at_their_times),
         cmocka_unit_test(stop_if_must_hold_without_a_break),
+        cmocka_unit_test(a_wait_for_cold_starts_has_a_limit_and_fails_nothing),
         cmocka_unit_test(a_phase_counts_only_its_own_writes),
         cmocka_unit_test(a_wait_for_homes_follows_the_back_end),
         cmocka_unit_test(an_ended_program_is_not_awaited),

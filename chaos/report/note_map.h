@@ -884,6 +884,11 @@ NOTE(NO_OPERATION_WORKS, VERDICT, FATAL, "", "{why}",
      "Fix the set-up first: the lines under \"Set-up\" and the logs show what failed.")
 NOTE(NO_CALL_WORKS, VERDICT, FATAL, "", "{why}",
      "Fix the set-up first: check the names of the tables, and the Regions of your clients.")
+NOTE(NO_REQUEST_SERVED, VERDICT, FATAL, "", "{why}",
+     "Fix the set-up first: send requests that your service serves, with the headers of a login.")
+NOTE(NO_TABLE_CALLED, VERDICT, FATAL, "", "{why}",
+     "Fix the set-up first: check that the load uses a table, and that your SDK reads "
+     "AWS_ENDPOINT_URL_DYNAMODB.")
 NOTE(OVER_CAPACITY, VERDICT, FATAL, "", "{why}", "Lower the load's rate, or raise the capacity in "
      "your template. To drill without throttling, set `capacity: off`, or give --capacity off.")
 NOTE(NO_REPLICA, VERDICT, FATAL, "", "{why}", "Declare a global table with a replica in each "

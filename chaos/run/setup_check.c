@@ -96,10 +96,37 @@ void setup_check_tick(struct run *run)
     stop_if_nothing_works(run, run->program_told);
 }
 
+/* ---- Whether anything is tested ---- */
+
+/* Whether a write has bypassed the front door, at a Region's own port. */
+static bool has_direct_writes(const struct run *run)
+{
+    cluster_each(region, &run->cluster)
+        if (region->last_status != NULL)
+            status_each(table, region->last_status->tables)
+                if (table->direct_writes > 0)
+                    return true;
+    return false;
+}
+
+static void stop_if_nothing_is_tested(struct run *run)
+{
+    if (!is_due(run) || has_direct_writes(run))
+        return;
+    if (run->scenario->service.regions != 0 && !run->operations.reader.attempts.worked &&
+        !instances_attempts(run->cluster.instances).got_2xx &&
+        traffic_acknowledged_writes(run->cluster.traffic) == 0)
+        stop(run, EVIDENCE_SETUP_UNSERVED,
+             "no request got a 2xx or led to a write before the outage");
+    else if (door_recorded(run->door) == 0)
+        stop(run, EVIDENCE_SETUP_UNCALLED, "no call to a table reached Tidemark before the outage");
+}
+
 void setup_check_time_out(struct run *run)
 {
     if (is_due(run))
         stop_if_nothing_works(run, true);
+    stop_if_nothing_is_tested(run);
 }
 
 /* ---- Whether the thresholds can be judged ---- */
@@ -160,5 +187,6 @@ bool setup_check_allows(struct run *run, const struct scenario_fault *fault)
              evidence_text(&run->evidence, "no table in %s has a replica in another Region",
                            lost->name));
     }
+    stop_if_nothing_is_tested(run);
     return run->evidence.harness == NULL;
 }

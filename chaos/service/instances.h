@@ -60,6 +60,7 @@ struct instance {
 struct instances_attempts {
     struct attempts of_users; /* a 4xx counts as a failure here */
     bool beyond_503;          /* some request got anything but a 503 */
+    bool got_2xx;             /* some request did */
 };
 
 struct instances_config {

@@ -380,6 +380,7 @@ static void on_ended(void *context, const struct relay_result *result)
     attempts_add(&instances->attempts.of_users, user_is_good(kind) && kind != USER_CLIENT_ERROR,
                  now_ns);
     instances->attempts.beyond_503 |= result->status != 503;
+    instances->attempts.got_2xx |= result->status / 100 == 2;
     instance->good += user_is_good(kind);
     instance->bad += !user_is_good(kind);
     if (user_is_good(kind))

@@ -167,6 +167,10 @@ json_t *summary_setup_failure(struct summary *summary)
     if (note == NULL)
         note = summary_events(summary, EVIDENCE_SETUP_CALLS, NOTE_NO_CALL_WORKS);
     if (note == NULL)
+        note = summary_events(summary, EVIDENCE_SETUP_UNSERVED, NOTE_NO_REQUEST_SERVED);
+    if (note == NULL)
+        note = summary_events(summary, EVIDENCE_SETUP_UNCALLED, NOTE_NO_TABLE_CALLED);
+    if (note == NULL)
         note = summary_events(summary, EVIDENCE_SETUP_CAPACITY, NOTE_OVER_CAPACITY);
     return note != NULL ? note : summary_events(summary, EVIDENCE_SETUP_REPLICAS, NOTE_NO_REPLICA);
 }

@@ -111,6 +111,20 @@ class NothingWorks(Drill):
         self.shows(notes.one(report, "tables_note"))
 
 
+class NothingIsTested(Drill):
+    def test_all_requests_are_redirected(self):
+        self.stops("no_request_served", "/status/302", options=["--health", "/get/a"])
+
+    def test_redirects_that_lead_to_writes_are_a_test(self):
+        self.drill(PASS, "/swallow/orders/303")
+
+    def test_the_service_calls_no_table(self):
+        self.stops("no_table_called", "/status/200")
+
+    def test_the_program_ends_without_a_call(self):
+        self.stops("no_table_called", service=None, program="")
+
+
 class NothingWorksMore(Drill):
     def test_a_host_name_does_not_resolve(self):
         report = self.stops("no_operation_works", "/connect/queue.example.invalid", options=["--sandbox"])

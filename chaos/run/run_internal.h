@@ -125,6 +125,13 @@ struct late_writes {
     uint64_t first_ns, last_ns; /* of the latest stream of them */
 };
 
+/* The writes that keep a service running after its load has stopped. */
+struct workers {
+    uint64_t writes, wrote_ns; /* acknowledged in the whole run; when that count last rose */
+    bool seen;                 /* before the first fault: instances_have_worker */
+    bool stopped;              /* the instances have been asked to end */
+};
+
 struct run {
     const struct run_options *options;
     const struct scenario *scenario;
@@ -175,6 +182,7 @@ struct run {
     uint64_t journal_mark; /* of journal_seal */
     struct load load;
     struct late_writes late_writes;
+    struct workers workers;
     struct progress progress;
     struct operations_file operations;
     char *program_log;   /* where an exec workload's output goes; NULL: there is none */
@@ -286,6 +294,13 @@ void program_tick(struct run *run);
 void program_end(struct run *run);
 /* Says where its output is, and its end if it failed. */
 void program_conclude(const struct run *run);
+
+/* workers.c */
+void workers_note_writes(struct workers *workers, uint64_t writes, uint64_t now_ns);
+/* Whether the writes have ceased, or the wait since the load's stop has reached its limit. */
+bool workers_are_done(const struct workers *workers, uint64_t stopped_ns, uint64_t now_ns);
+/* Follows the writes. In STAGE_HEAL, it stops the instances once their workers are done. */
+void workers_tick(struct run *run);
 
 /* late_writes.c: it may fail the run. */
 void late_writes_check(struct run *run);

@@ -47,10 +47,12 @@ static void on_prepared(void *context, bool good, const char *error)
 static void on_drained(void *context, bool good, const char *error)
 {
     struct run *run = context;
-    (void)good, (void)error;                /* what was not answered is recorded so */
-    instances_stop(run->cluster.instances); /* it must not write while the Regions are compared */
-    if (run->stage == STAGE_DRAIN)
-        stage_enter(run, STAGE_HEAL);
+    (void)good, (void)error; /* what was not answered is recorded so */
+    if (run->stage != STAGE_DRAIN)
+        return;
+    instances_set_quiet(run->cluster.instances, true); /* a check that writes would never cease */
+    stage_enter(run, STAGE_HEAL);
+    workers_tick(run);
 }
 
 static void on_looked(void *context, bool good, const char *error)
@@ -320,6 +322,7 @@ void stage_tick(struct run *run)
     case STAGE_PHASES:
     case STAGE_HEAL:
     case STAGE_SETTLE:
+        workers_tick(run);
         timeline_tick(run);
         return;
     case STAGE_SCAN:

@@ -115,6 +115,8 @@ json_t *instance_describe(const struct instance *instance);
 bool instances_have_served(const struct instances *instances, uint64_t since_ns);
 /* Whether a request has been open for over a second. A stream of events that has begun is none. */
 bool instances_are_cold(const struct instances *instances);
+/* Whether a write was acknowledged between two users' requests, while none was open. */
+bool instances_have_worker(const struct instances *instances);
 struct instances_attempts instances_attempts(const struct instances *instances);
 /* Logs a failed request that the sender could not send, because too many were open. `line` is its
  * method and its path. */

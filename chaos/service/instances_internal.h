@@ -37,6 +37,10 @@ struct instances {
     uint64_t began_ns;  /* of both logs */
     uint64_t served_ns; /* of the last good response */
     struct instances_attempts attempts;
+    uint32_t open_count;   /* of the users' requests */
+    bool has_ended;        /* one of them */
+    uint64_t ended_writes; /* the count of acknowledged writes when the last of them ended */
+    bool has_worker;
 };
 
 #define instances_each(instance, instances)                                                        \

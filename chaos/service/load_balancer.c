@@ -6,6 +6,7 @@
 #include "chaos/base/text/mask.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/cluster/traffic.h"
 #include "chaos/history/items.h"
 #include "chaos/history/operations/naming.h"
 #include "chaos/history/operations/user_request.h"
@@ -200,6 +201,32 @@ void balancer_end_checks(struct instances *instances)
     }
 }
 
+/* ---- Writes between requests ---- */
+
+static uint64_t count_writes(const struct instances *instances)
+{
+    return traffic_acknowledged_writes(instances->config.cluster->traffic);
+}
+
+static void note_opened(struct instances *instances)
+{
+    instances->has_worker |= instances->open_count == 0 && instances->has_ended &&
+                             count_writes(instances) > instances->ended_writes;
+    instances->open_count++;
+}
+
+static void note_ended(struct instances *instances)
+{
+    instances->open_count--;
+    instances->has_ended = true;
+    instances->ended_writes = count_writes(instances);
+}
+
+bool instances_have_worker(const struct instances *instances)
+{
+    return instances->has_worker;
+}
+
 /* ---- Users ---- */
 
 /* Returns the number of the request's name. The mask comes first, because naming cuts a path. */
@@ -244,6 +271,7 @@ static void on_request(void *context, struct relay_request *request)
         request->refusal = HOME_HEADER ": expected a Region that has an instance of the service";
         return;
     }
+    note_opened(instances);
     uint8_t home = own != NULL ? (uint8_t)own->index : ROUTING_NO_HOME;
     struct routing_user who = {request->connection, home};
     bool of_sender =
@@ -373,6 +401,8 @@ static void on_ended(void *context, const struct relay_result *result)
                                     : instances->at;
     uint64_t now_ns = instances->loop->mono_ns;
     enum user_kind kind = kind_of(instance, result, now_ns);
+    if (result->end != RELAY_FULL)
+        note_ended(instances);
     if (instances->stage != INSTANCES_SERVING)
         return;
     if (result->request->note < NAMED_USER && has_failed(result))

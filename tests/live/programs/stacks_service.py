@@ -137,6 +137,11 @@ class Service(BaseHTTPRequestHandler):
         time.sleep(float(seconds) if seen.count(self.path) == 2 else 0)
         self.on_put("orders")
 
+    def on_later(self, order):
+        """Leaves the write to a worker, which makes its writes once a second."""
+        threading.Timer(1.5 - time.time() % 1, dynamodb, ("UpdateItem", order)).start()
+        self.answer(202)
+
     def on_connect(self, host):
         """Only for the sandbox. It trusts no certificate."""
         try:

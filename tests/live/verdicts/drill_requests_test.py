@@ -237,6 +237,11 @@ class Outcomes(Runs):
         self.finish(self.start(*self.drill("isolated", "--request", "GET /cold/4", "--before", "2s", "--for", "1s",
                                            "--after", "1s", "--rto", "1500ms")), PASS)
 
+    def test_a_worker_makes_its_last_writes(self):
+        self.finish(self.start(*self.scenario({"requests": ["GET /later/{id}"]}, [{"for": "3s"}])), PASS)
+        accepted = sum(each["outcome"] == "ok" for each in self.operations())
+        self.assertGreaterEqual(notes.of_run(self.folder / "out")["figures"]["writes"], accepted)
+
     def test_a_route_with_only_4xx_cannot_pass(self):
         self.finish(self.start(*self.drill("crash", "--request", "GET /put/orders", "--request", "GET /status/404")),
                     UNKNOWN)

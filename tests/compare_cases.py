@@ -126,7 +126,7 @@ access check patterns.md --tables orders.yaml
 access check patterns.md --no-cluster
 chaos help run
 drill --cluster homes.yaml --lose {B} --for 2s --print -- true
-drill --cluster homes.yaml --lose {B} --for 2s --disk --before 1s --after 3s --mode reject --rpo 5 --print -- true
+drill --cluster homes.yaml --lose {B} --for 2s --disk --before 1s --after 3s --mode reject --rpo 0 --print -- true
 drill --cluster homes.yaml --lose {B} --print -- true
 sim --mode ?
 sim --shard 1/2

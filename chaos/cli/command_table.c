@@ -416,7 +416,7 @@ const struct command command_table[] = {
      "Without a threshold, missing writes do not change the exit code.\n\n"
      "Exit code: 0 done, 1 a threshold on writes is broken, 2 not understood or no cluster, 3 "
      "nothing to judge by, or a threshold cannot be judged, 4 a threshold on time is broken.",
-     OPTIONS({"rpo", "N|TIME", "Expect at most N lost writes, or none older than TIME",
+     OPTIONS({"rpo", "TIME|'N writes'", "Expect no lost write older than TIME, or at most N",
               THRESHOLD},
              {"at-risk", "N|TIME", "Expect at most N unreplicated writes at any moment before an "
               "outage, or none older than TIME", THRESHOLD},

@@ -206,7 +206,7 @@ static char *thresholds_text_new(const struct drill_plan *plan, const char *name
     struct buf words cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < plan->thresholds.count; i++) {
         const struct threshold *threshold = &plan->thresholds.at[i];
-        buf_printf(&words, " --%s %s",
+        buf_printf(&words, strchr(threshold->value, ' ') != NULL ? " --%s '%s'" : " --%s %s",
                    threshold->metric == METRIC_FAILOVER
                        ? name_of_rto
                        : scenario_metric_info(threshold->metric)->option,

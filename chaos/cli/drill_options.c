@@ -48,7 +48,7 @@ const struct option_row drill_options[] = {
      MEMBER(routing)},
     {"rto", "TIME", "Your users must be served again within this time", THRESHOLD,
      .alias = "failover"},
-    {"rpo", "N|TIME", "At most N writes may be lost, or none older than TIME", THRESHOLD},
+    {"rpo", "TIME|'N writes'", "No lost write is older, or at most N are lost", THRESHOLD},
     {"jobs", "N", "Run N outages at once (default: 1)", MEMBER(jobs), .low = 1,
      .high = SERIES_JOBS_MAX, .initial = 1},
     {.help = "The outage:", .group = 2},

@@ -30,10 +30,12 @@ static bool add_thresholds(const struct invocation *invocation, struct buf *path
         terminal_refuse(REFUSAL_BAD_VALUE, "%s", buf_text(&error));
         return false;
     }
-    for (uint32_t i = 0; i < given.count; i++)
-        text_add_parameter(path,
-                           text_phrase("max_%s", scenario_metric_name(given.at[i].metric)).text,
-                           given.at[i].value);
+    for (uint32_t i = 0; i < given.count; i++) {
+        char *limit cleanup(text_release) =
+            xstrndup(given.at[i].value, (size_t)given.at[i].limit_len);
+        text_add_parameter(
+            path, text_phrase("max_%s", scenario_metric_name(given.at[i].metric)).text, limit);
+    }
     text_add_parameter(path, "routed", invocation->routed ? "true" : NULL);
     json_each(table, invocation->tables)
         text_add_parameter(path, "table", json_string_value(table));

@@ -25,7 +25,8 @@ static json_t *given(const struct drill_plan *plan, enum scenario_metric metric,
     json_t *all cleanup(json_decrefp) = json_array();
     for (uint32_t i = 0; i < plan->thresholds.count; i++)
         if (plan->thresholds.at[i].metric == metric)
-            json_array_append_new(all, json_sprintf("<=%s", plan->thresholds.at[i].value));
+            json_array_append_new(all, json_sprintf("<=%.*s", plan->thresholds.at[i].limit_len,
+                                                    plan->thresholds.at[i].value));
     if (json_array_size(all) == 0)
         return otherwise != NULL ? json_string(otherwise) : NULL;
     return json_incref(json_array_size(all) == 1 ? json_array_get(all, 0) : all);

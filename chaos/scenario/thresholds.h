@@ -10,6 +10,7 @@ struct thresholds {
     struct threshold {
         enum scenario_metric metric;
         const char *value; /* as it was typed; borrowed from the options */
+        int limit_len;     /* of the time or the number at its start, without the word `writes` */
     } at[SCENARIO_EXPECTS_MAX];
     uint32_t count;
 };

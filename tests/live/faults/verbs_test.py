@@ -398,14 +398,14 @@ class Faults(ClusterTest):
         with self.cluster.operation():
             europe.put(self.table, pk="c")
         expect(0)
-        expect(0, "--rpo", "1", "--missing", "2")
-        expect(4, "--rpo", "1", "--failover", "0s")
+        expect(0, "--rpo", "1 write", "--missing", "2")
+        expect(4, "--rpo", "1 write", "--failover", "0s")
         expect(1, "--rpo", "0", "--failover", "0s")
         self.client(EUROPE).put(self.table, pk="past the front door")
-        expect(4, "--rpo", "1", "--failover", "0s")  # a serving Region has that write
+        expect(4, "--rpo", "1 write", "--failover", "0s")  # a serving Region has that write
         expect(1, "--rpo", "0")
         self.refusal(400, "thresholds as max_KEY", self.helper.request, "GET", "/v1/live-report?format=json&rpo=0")
-        for wrong in (["--rpo", "-1"], ["--rpo", "1x"], ["--failover", "5"], ["--missing"]):
+        for wrong in (["--rpo", "-1"], ["--rpo", "1"], ["--rpo", "1x"], ["--failover", "5"], ["--missing"]):
             self.cluster.command("report", *wrong, status=2)
 
     def test_a_wait_that_began_before_the_judged_time_has_no_upper_bound(self):

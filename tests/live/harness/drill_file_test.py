@@ -63,7 +63,7 @@ drill:
   headers: {X-Token: a}
   rate: 20
   rto: 60s
-  rpo: [5s, 10]
+  rpo: [5s, 10 writes]
   no_failover: [carts]
   seed: 7
   check_timeout: 2m
@@ -74,7 +74,7 @@ drill:
         options = self.printed(
             "--tables", TABLES, "--service", SERVICE, "--routing", QUICK, "--request",
             'POST /orders {"note": "{id} à 5 €"}', "--request", 'PUT /notes/1\n{"a":\n "é"}\n', "--header",
-            "X-Token: a", "--rate", "20", "--failover", "60s", "--rpo", "5s", "--rpo", "10",
+            "X-Token: a", "--rate", "20", "--failover", "60s", "--rpo", "5s", "--rpo", "10 writes",
             "--no-failover=carts", "--seed", "7", "--check-timeout", "2m", "--check", "true")
         self.assertEqual(len(options), 8)
         for text in (self.FILE.encode(), self.FILE.replace("\n", "\r\n").encode("utf-8-sig"),
@@ -90,6 +90,15 @@ drill:
                          {"requests": ["GET /"], "headers": ["X-Token"], "rate": "20"})
         self.assertEqual(self.printed("--cluster", "tidemark.yaml", "--", "users")[0]["workload"],
                          {"exec": ["users"], "must_recover": True, "no_failover": ["carts"]})
+
+    def test_an_rpo_needs_its_unit(self):
+        for rpo, count in ("0", "<=0"), ("1 write", "<=1"), ("3 writes", "<=3"):
+            self.save(TOP + f"drill: {{requests: GET /, rpo: {rpo}}}")
+            self.assertEqual(self.printed("--outages", "destroyed")[0]["expect"]["rpo_count"], count)
+        for rpo in "3", "writes", "3s writes", "3 writers", "4294967296 writes":
+            self.refused("bad_value", "--rpo", "--rpo", rpo)
+        self.save(TOP + "drill: {requests: GET /, rpo: 3}")
+        self.refused("bad_value", "drill.rpo")
 
     def test_its_thresholds_need_not_fit_the_outages_of_the_command_line(self):
         self.save(self.FILE)

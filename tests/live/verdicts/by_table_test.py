@@ -82,7 +82,7 @@ class Rehearsal(unittest.TestCase):
             notes.one(report, "table_row", table=row["table"], lost=row["cells"][2])
 
     def test_a_threshold_for_all_blames_the_right_table(self):
-        self.assertEqual(results_of(self.report(WRONG, "--rpo", "1")),
+        self.assertEqual(results_of(self.report(WRONG, "--rpo", "1 write")),
                          [("orders", "wrong"), ("carts", "pass"), ("payments", "pass")])
         self.assertEqual(results_of(self.report(WRONG, "--missing", "2")),
                          [("orders", "wrong"), ("carts", "wrong"), ("payments", "pass")])

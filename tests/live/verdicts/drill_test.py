@@ -155,7 +155,7 @@ class Drills(unittest.TestCase):
         notes.one(self.told, "limit_broken", label="--missing 0", figure=1)
 
     def test_a_correct_program_passes_the_printed_scenario(self):
-        limits = ["--rpo", "9999", "--takeover", "5m", "--failback", "5m"]
+        limits = ["--rpo", "9999 writes", "--takeover", "5m", "--failback", "5m"]
         text = self.tidemark(0, *DRILL, "--disk", *limits, "--print", "--", *PYTHON, "service.py")
         self.assertEqual(set(json.loads(text)["expect"]),
                          {"checks", "rpo_count", "takeover", "failback", "failed_over", "survived"})

@@ -323,7 +323,7 @@ class Lost(unittest.TestCase):
         self.assertEqual(self.lost(f"until_ms={cut}"), early)
         self.assertEqual(self.lost(f"since_ms={cut}&until=0s"), late)
         self.assertEqual(self.control.http("GET", f"/v1/live-report?since_ms={calm}&until_ms={cut}")[0], 200)
-        self.cluster.command("report", "--json", "--until", "0s", "--rpo", "3", status=1)
+        self.cluster.command("report", "--json", "--until", "0s", "--rpo", "3 writes", status=1)
         for words in ["1h"], ["soon"], ["1ms", "--since", "0s"], ["0s", "--routed"]:
             self.cluster.command("report", "--until", *words, status=2)
 

@@ -90,7 +90,7 @@ class Overview(unittest.TestCase):
             self.assertRaises((ApiError, Unknown), home.put, "orders", pk="b")
             other.put("orders", pk="b")
             report = ["report", "--control", cluster.control, "--json", *self.options]
-            for limit, code, verdict in (([], 0, "Measured only"), (["--rpo", "1"], 0, "Passed"),
+            for limit, code, verdict in (([], 0, "Measured only"), (["--rpo", "1 write"], 0, "Passed"),
                                          (["--rpo", "0"], 1, "Failed")):
                 self.tidemark(code, *report, "--out", "page.html", *limit)
                 rows = self.first_screen("page.html", verdict)

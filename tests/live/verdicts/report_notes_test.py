@@ -154,7 +154,7 @@ class Outputs(Reports):
         self.start()
         self.lose("a", "b")
         notes.one(self.report("--failover", "1h"), "unlimited", count=2, limit="--missing 0")
-        notes.one(self.report("--rpo", "2"), "passed", count=1)
+        notes.one(self.report("--rpo", "2 writes"), "passed", count=1)
 
     def test_a_limit_on_a_count_needs_the_whole_list(self):
         self.start()

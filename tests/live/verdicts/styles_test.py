@@ -150,7 +150,8 @@ class Threshold:
     def __post_init__(self):
         self.measurement = MEASUREMENTS[self.name]
         self.text = f"{round(1000 * self.value)}ms" if self.measurement.slack_s else str(self.value)
-        self.option = self.measurement.option + ("" if self.name == "routed" else f"={self.text}")
+        unit = " writes" if self.name == "rpo_count" else ""
+        self.option = self.measurement.option + ("" if self.name == "routed" else f"={self.text}{unit}")
         self.expectation = True if self.name == "routed" else f"<={self.text}"
 
     def __str__(self):

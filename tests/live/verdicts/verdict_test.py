@@ -5,6 +5,7 @@
 import contextlib
 import json
 import re
+import shlex
 import subprocess
 import sys
 import tempfile
@@ -103,8 +104,8 @@ class LiveReports(Outputs):
                 status, _, answer = control.http("GET", f"/v1/live-report?format=json&assert=true&{query}")
             self.assertEqual(status == 200, KINDS[conclusion][0] == 0, answer)
             self.assertNotEqual(status, 400, answer)
-        as_json = self.ask("report", "--json", *options.split())
-        done = self.ask("report", "--out", "page.html", "--markdown", "report.md", *options.split())
+        as_json = self.ask("report", "--json", *shlex.split(options))
+        done = self.ask("report", "--out", "page.html", "--markdown", "report.md", *shlex.split(options))
         self.assertEqual(as_json.returncode, done.returncode)
         return self.compare(conclusion, done, json.loads(as_json.stdout), "page.html")
 
@@ -128,12 +129,12 @@ class LiveReports(Outputs):
         self.assertEqual([self.ask(*CONVERGE.split(), "--timeout", "0s", *tables.split()).returncode
                           for tables in ("--table carts", "--table orders --table carts")], [0, 1])
         self.do(f"region wipe {USA}")
-        self.report("wrong", "--rpo 0s --rpo 5", "max_rpo_count=5&max_rpo_count=0")
+        self.report("wrong", "--rpo 0s --rpo '5 writes'", "max_rpo_count=5&max_rpo_count=0")
         report = self.report("wrong", "--missing 0 --table orders --table carts",
                              "max_missing=0&table=carts&table=orders")
         self.assertEqual({row["table"]: row["result"] for row in report["by_table"]},
                          {"orders": "wrong", "carts": "pass"})
-        for too_many in "--rpo=1 " * 65, "--table=orders " * 65, "--rpo=1 " * 33 + "--table=orders --table=carts":
+        for too_many in "--rpo=0 " * 65, "--table=orders " * 65, "--rpo=0 " * 33 + "--table=orders --table=carts":
             self.assertIn("at most 64", self.ask("report", *too_many.split()).stderr)
 
     def test_a_lost_table_leaves_its_counts_without_a_bound(self):
@@ -227,8 +228,9 @@ class Runs(Outputs):
     def test_a_drill_judges_the_stranded_writes_unless_the_disk_is_lost(self):
         (self.folder / "homes.json").write_text(json.dumps({"homes": {"orders": {"rules": [USA]}}}))
         for disk, kind in ("", "stranded"), ("--disk", "rpo"):
-            words = f"drill --print --cluster homes.json --lose {USA} --for 1s {disk} --rpo 1s --rpo 5 --rpo 7"
-            expect = json.loads(self.tidemark(*words.split(), "--judge=orders", "--judge=carts", "--", "x").stdout)
+            words = f"drill --print --cluster homes.json --lose {USA} --for 1s {disk} --rpo 1s"
+            expect = json.loads(self.tidemark(*words.split(), "--rpo=5 writes", "--rpo=7 writes",
+                                              "--judge=orders", "--judge=carts", "--", "x").stdout)
             self.assertEqual([expect["expect"][f"{kind}_{unit}"] for unit in ("seconds", "count")],
                              [dict.fromkeys(("orders", "carts"), limit) for limit in ("<=1s", ["<=5", "<=7"])])
 

@@ -17,10 +17,8 @@ static const struct choice policies[] = {
     {"failover", SERVICE_FAILOVER}, {"nearest", SERVICE_NEAREST}, {"manual", SERVICE_MANUAL}, {0}};
 static const struct choice presets[] = {
     {"quick", SERVICE_QUICK}, {"route53", SERVICE_ROUTE53}, {"template", SERVICE_TEMPLATE}, {0}};
-static const struct service_settings route53 = {.interval_ns = 30 * SECOND_NS,
-                                                .timeout_ns = 2 * SECOND_NS,
-                                                .checkers = 15,
-                                                .ttl_ns = 60 * SECOND_NS};
+static const struct service_settings route53 = {
+    .interval_ns = 30 * SECOND_NS, .timeout_ns = 2 * SECOND_NS, .ttl_ns = 60 * SECOND_NS};
 
 /* ---- Instances that the user runs ---- */
 
@@ -97,7 +95,7 @@ static const struct field fields[] = {
      .help = "Users go to the first healthy Region, to their own, or to those that are on"},
     {"off", FIELD_REGIONS, OF(off), .help = "The Regions whose routing control begins off"},
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
-     .help = "route53 makes the defaults 15 checkers, an interval of 30s, a timeout of 2s and a "
+     .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a "
              "ttl of 60s. template first takes what it can from the files of `cluster.tables`"},
     {"interval", TIME(interval_ns, SECOND_NS / 100), .standard = "1s",
      .help = "The time from one health check to the next"},
@@ -105,7 +103,7 @@ static const struct field fields[] = {
      .help = "How long a health check may take; at most the interval, which is the default"},
     {"threshold", FIELD_WHOLE, OF(threshold), .min = 1, .max = 100, .standard = "3",
      .help = "So many checks in a row make a Region unhealthy, or healthy again"},
-    {"checkers", FIELD_WHOLE, OF(checkers), .min = 1, .max = SERVICE_CHECKERS_MAX, .standard = "1",
+    {"checkers", FIELD_WHOLE, OF(checkers), .min = 1, .max = SERVICE_CHECKERS_MAX, .standard = "15",
      .help = "So many checkers vote. A Region is healthy while more than 18 % of them say so"},
     {"ttl", TIME(ttl_ns, 0), .standard = "2s", .help = "How long a resolver keeps its answer"},
     {"stragglers", FIELD_SHARE, OF(stragglers), .standard = "0",
@@ -123,8 +121,6 @@ static void fill_times(const struct node *node, struct service_settings *service
     bool of_aws = service->preset != SERVICE_QUICK;
     if (of_aws && node_find(node, "interval") == NULL)
         service->interval_ns = route53.interval_ns;
-    if (of_aws && node_find(node, "checkers") == NULL)
-        service->checkers = route53.checkers;
     if (of_aws && node_find(node, "ttl") == NULL)
         service->ttl_ns = route53.ttl_ns;
     if (service->timeout_ns == 0)
@@ -204,7 +200,6 @@ struct service_settings service_with_route53(struct service_settings service)
 {
     service.interval_ns = route53.interval_ns;
     service.timeout_ns = route53.timeout_ns;
-    service.checkers = route53.checkers;
     service.ttl_ns = route53.ttl_ns;
     return service;
 }

@@ -17,7 +17,8 @@ from lib.drill import HARNESS, PASS, json_lines
 from lib.refusals import expect_refusal
 from lib.stacks import QUICK, SERVICE, TABLES
 
-TOP = f"tables: {TABLES}\nservice: {{exec: {json.dumps(SERVICE)}, interval: 100ms, threshold: 2, ttl: 200ms}}\n"
+TOP = (f"tables: {TABLES}\n"
+       f"service: {{exec: {json.dumps(SERVICE)}, interval: 100ms, checkers: 1, threshold: 2, ttl: 200ms}}\n")
 SHORT = "--outages", "destroyed", "--before", "1s", "--for", "3s", "--after", "2s", "--out", "out"
 # Writes five items, with the service's own function.
 SEED = shlex.join([sys.executable, "-c", f"""

@@ -102,8 +102,9 @@ class Ledger(unittest.TestCase):
     def test_the_report_agrees_with_the_users(self):
         for seed in range(int(os.environ.get("TIDEMARK_SEEDS", 2))):
             draw, fault = random.Random(seed), FAULTS[seed % len(FAULTS)]
-            routing = (f"{draw.choice(('failover', 'nearest'))},interval=400ms,threshold={draw.randint(2, 3)},"
-                       f"ttl={draw.randrange(300, 800)}ms,stragglers={draw.choice((0, 0.2))},straggle=500ms")
+            routing = (f"{draw.choice(('failover', 'nearest'))},interval=400ms,checkers=1,"
+                       f"threshold={draw.randint(2, 3)},ttl={draw.randrange(300, 800)}ms,"
+                       f"stragglers={draw.choice((0, 0.2))},straggle=500ms")
             with self.subTest(seed=seed), Stacks("--health", "/get/health", "--routing", routing) as cluster:
                 lines, healed = play(cluster, fault, draw)
                 print(f"seed {seed}, {fault}:", self.compare_outage(lines, cluster.report()), self.compare_orders(

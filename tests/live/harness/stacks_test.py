@@ -146,7 +146,8 @@ class Routing(unittest.TestCase):
             notes.none(cluster.report(), "false_green")
 
     def test_a_check_needs_only_the_status_of_a_body_without_end(self):
-        with Stacks("--health", "/endless", "--routing", "interval=200ms,threshold=1", regions=(USA,)) as cluster:
+        with Stacks("--health", "/endless", "--routing", "interval=200ms,checkers=1,threshold=1",
+                    regions=(USA,)) as cluster:
             for verb, health in ("pause", "unhealthy"), ("resume", "healthy"):
                 cluster.act(USA, verb)
                 cluster.wait_for(USA, health=health)

@@ -425,10 +425,9 @@ class Examples(Case):
 
     def test_the_readmes_shop_with_its_other_health_check(self):
         shutil.copytree(SHOP, self.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("runs"))
-        # Leave out `errors`, where chance decides whether the health check fails often enough in a row.
-        outages = [name for name in OUTAGES if name != "errors"]
-        rows = self.drill(0, ",".join(outages), "--health", "/health")
-        self.assertEqual({name: row["exit_code"] for name, row in rows.items()}, dict.fromkeys(outages, 0))
+        rows = self.drill(4, "all", "--health", "/health")
+        self.assertEqual({name: row["exit_code"] for name, row in rows.items()},
+                         {**dict.fromkeys(OUTAGES, 0), "errors": 4})
 
     def test_the_payments_of_the_first_drill(self):
         (self.folder / "docs").symlink_to(Path(ROOT, "docs"))

@@ -155,6 +155,21 @@ static void a_program_of_one_s_own(void **state)
     scenario_deinit(&s);
 }
 
+static void each_preset_has_the_checkers_of_route_53(void **state)
+{
+    (void)state;
+    static const char *const texts[] = {
+        "{name: x, workload: {exec: a}, service: {exec: b}, phases: {for: 1s}}",
+        "{name: x, workload: {exec: a}, service: {exec: b, preset: route53}, phases: {for: 1s}}"};
+    for (size_t i = 0; i < array_len(texts); i++) {
+        struct scenario s;
+        must_read(texts[i], &s);
+        assert_int_equal(s.service.checkers, 15);
+        assert_int_equal(service_move_ns(&s.service) / 1000000000, i == 0 ? 6 : 152);
+        scenario_deinit(&s);
+    }
+}
+
 static void limits_of_every_form(void **state)
 {
     (void)state;
@@ -265,6 +280,7 @@ int main(void)
         cmocka_unit_test(requests_may_have_a_witness),
         cmocka_unit_test(the_least_is_filled_up),
         cmocka_unit_test(a_program_of_one_s_own),
+        cmocka_unit_test(each_preset_has_the_checkers_of_route_53),
         cmocka_unit_test(limits_of_every_form),
         cmocka_unit_test(faults_are_in_order_and_named),
         cmocka_unit_test(a_single_value_stands_for_a_list),

@@ -25,6 +25,7 @@ static void read_own_event(struct causes_routing *seen, const struct balancer_ev
 void causes_read_routing(struct causes *causes)
 {
     const struct outcome *outcome = causes->outcome;
+    const struct service_settings *service = &outcome->scenario->service;
     uint64_t failed[SCENARIO_REGIONS_MAX] = {0};
     balancer_log_each(event, &outcome->evidence->balancer_log) {
         if (event->at_ns <= causes->outage.from_ns || event->at_ns >= causes->outage.to_ns)
@@ -32,7 +33,7 @@ void causes_read_routing(struct causes *causes)
         if (event->region == causes->lost)
             read_own_event(&causes->routing, event);
         else if (event->kind == BALANCER_CHECK_FAILED &&
-                 ++failed[event->region] >= outcome->scenario->service.threshold)
+                 ++failed[event->region] >= service->threshold * service->checkers)
             causes->routing.also_failing |= UINT64_C(1) << event->region;
     }
 }

@@ -13,6 +13,7 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from lib import stacks
 from lib.cluster import BUILD, DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK, USA, main, wait_until
 from lib.network import enter_network
 from lib.planted_keys import FILES, MARK, assert_made_up, assert_passed, plant, read_variables
@@ -102,11 +103,12 @@ class Commands(Planted):
             self.expect(passed, "service", "program", "check")
 
     def test_a_drill(self):
+        service = {"exec": f"{note('service')} && exec {stacks.SERVICE}"}
         for passed, settings, options in ((False, {"sandbox": False}, ()), (False, {"sandbox": True}, ()),
                                           (True, {"sandbox": False}, ("--pass-credentials",)),
                                           (True, {"sandbox": False, "pass_credentials": True}, ())):
-            self.write("tidemark.yaml", {"tables": str(TABLES), "service": {"exec": SERVICE}, **settings, "drill": {
-                "outages": "crash", "requests": ["GET /"], "setup": note("setup"), "check": note("check"),
+            self.write("tidemark.yaml", {"tables": stacks.TABLES, "service": service, **settings, "drill": {
+                "outages": "crash", "requests": ["GET /get/a"], "setup": note("setup"), "check": note("check"),
                 **dict.fromkeys(("before", "for", "after"), "100ms")}})
             self.call(TIDEMARK, "drill", "--quiet", *options, statuses=(0, 2, 3, 4))
             self.expect(passed, "service", "setup", "check")

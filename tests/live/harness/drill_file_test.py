@@ -211,15 +211,18 @@ class Commands(Project):
 
     def test_all_commands_get_the_variables(self):
         record = 'echo "$A $B $C" >>seen'
+        visit = f"{sys.executable} -c 'import sys, urllib.request as r; r.urlopen(sys.argv[1])' " \
+                "$TIDEMARK_SERVICE_URL/put/orders"
         self.save(f"tables: {TABLES}\nenv: {{A: 1, B: 2}}\nservice: {{env: {{C: \"'c d'\"}}}}")
-        self.drill(3, "--cluster", "tidemark.yaml", *SHORT, "--env", "B==é", "--setup", record, "--check", record,
-                   "--service", f"{record}; exec {SERVICE}", "--", "sh", "-c", record)
+        self.drill(3, "--cluster", "tidemark.yaml", "--outages", "isolated", *SHORT[2:], "--env", "B==é",
+                   "--setup", record, "--check", record, "--service", f"{record}; exec {SERVICE}",
+                   "--", "sh", "-c", f"{record}; {visit}")
         self.assertEqual((self.folder / "seen").read_text().splitlines(), ["1 =é 'c d'"] * 5)
 
     def test_each_instance_has_the_fixed_port(self):
-        self.save(TOP + "sandbox: true\ndrill: {requests: GET /status/200, no_failover: true}")
+        self.save(TOP + "sandbox: true\ndrill: {requests: GET /get/a, no_failover: true}")
         words = *SHORT, "--service", f"PORT=8080 exec {SERVICE}", "--routing", "port=8080"
-        self.drill(3, *words)  # it writes nothing
+        self.drill(PASS, *words)
         operations = json_lines(self.folder / "out/destroyed/operations.ndjson")
         self.assertEqual({each["region"] for each in operations if each.get("outcome") == "ok"}, {USA, EUROPE})
         self.assertIn("8080", self.drill(HARNESS, *words, "--allow-port", "8080").stdout)

@@ -425,9 +425,13 @@ class Examples(Case):
 
     def test_the_readmes_shop_with_its_other_health_check(self):
         shutil.copytree(SHOP, self.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("runs"))
-        rows = self.drill(4, "all", "--health", "/health")
-        self.assertEqual({name: row["exit_code"] for name, row in rows.items()},
-                         {**dict.fromkeys(OUTAGES, 0), "errors": 4})
+        # Only `errors` depends on the vote. The others get one checker, because 15 take 70 % more processor time.
+        outages = [name for name in OUTAGES if name != "errors"]
+        rows = self.drill(0, ",".join(outages), "--health", "/health", "--routing", "checkers=1")
+        self.assertEqual({name: row["exit_code"] for name, row in rows.items()}, dict.fromkeys(outages, 0))
+        rows = self.drill(4, "errors", "--health", "/health", "--before", "1s", "--for", "13s", "--after", "1s",
+                          out="voted")
+        self.assertIn("cause_health_flaps", rows["errors"]["causes"])
 
     def test_the_payments_of_the_first_drill(self):
         (self.folder / "docs").symlink_to(Path(ROOT, "docs"))

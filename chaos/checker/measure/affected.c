@@ -31,15 +31,17 @@ struct study {
     uint32_t refusal_count;
 };
 
-static bool is_success(const struct operation_log *log, const struct operation *row)
+/* An unusual redirect is no success, and nor is a usual rejection. */
+static bool is_success(const struct study *study, const struct operation *row)
 {
-    return row->outcome == OPERATION_OK && operation_log_id(log, row) != NULL;
+    return row->outcome == OPERATION_OK && operation_log_id(study->log, row) != NULL &&
+           measure_operation(study->outcome, row).outcome == OPERATION_OK;
 }
 
 /* Whether all its writes were searched for its id. */
 static bool is_watched(const struct study *study, const struct operation *row)
 {
-    return is_success(study->log, row) && row->name != 0 &&
+    return is_success(study, row) && row->name != 0 &&
            row->start_ns >= study->outcome->evidence->ids_since_ns;
 }
 
@@ -50,7 +52,7 @@ static uint64_t find_outage(const struct study *study)
     const struct operation_figures *found = &study->outcome->operations;
     uint64_t first_ns = UINT64_MAX;
     operations_each(row, study->log)
-        if (is_success(study->log, row))
+        if (is_success(study, row))
             numbers_lower(&first_ns, row->end_ns);
     for (uint32_t i = 0; i < found->disturbance_count; i++)
         if (found->disturbances[i].kind != DISTURBANCE_ROUTING &&
@@ -207,7 +209,7 @@ bool affected_judge(struct outcome *outcome, struct verdict *ret)
     study.outage_ns = find_outage(&study);
     affected_tracer_init(&study.tracer);
     operations_each(row, log) {
-        if (!is_success(log, row))
+        if (!is_success(&study, row))
             continue;
         outcome->affected.successes++;
         study.traces[row - log->rows] = affected_trace(&study.tracer, row, AFFECTED_ALL_TABLES);

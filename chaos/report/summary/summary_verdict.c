@@ -57,9 +57,11 @@ static const char *option_of(struct outcome *outcome, const struct scenario_expe
     if (option == NULL)
         return expect->text;
     bool of_table = expect->table != NULL;
-    return outcome_text(outcome, "--%s%s%s%s%s", option, sign == NULL ? "" : " ",
-                        sign == NULL ? "" : sign + 1, of_table ? " of " : "",
-                        of_table ? expect->table : "");
+    bool of_writes = strcmp(option, "rpo") == 0 && expect->limit > 0 &&
+                     scenario_metric_info(expect->metric)->unit == METRIC_UNIT_NUMBER;
+    return outcome_text(outcome, "--%s%s%s%s%s%s", option, sign == NULL ? "" : " ",
+                        sign == NULL ? "" : sign + 1, of_writes ? " writes" : "",
+                        of_table ? " of " : "", of_table ? expect->table : "");
 }
 
 static void add_limit(struct summary *summary, struct outcome_expect *found)

@@ -131,8 +131,9 @@ NOTE(STOP_UNTRIED, CAVEAT, UNTESTED, "Untested",
 NOTE(FAILOVER_TO_NO_REPLICA, CAVEAT, HIDE, "Untested", "During the outage of {region}, writes went "
      "to table {table} in {other}. That is a separate table and not a replica, so it has none of "
      "the failed Region's items.", "Make it one global table with a replica in each Region.")
-NOTE(FAILBACK_UNSEEN, CAVEAT, UNTESTED, "Untested", "After {home} was back, no write to table {table} "
-     "went there again, so the failback was not tested.", "Keep writing after the Region is back, "
+NOTE(FAILBACK_UNSEEN, CAVEAT, UNTESTED, "Untested",
+     "After {home} was back, no write to table {table} went there again, so the failback was not "
+     "tested.", "Keep writing after the Region is back, "
      "for longer than the grace period (`settle`) of your home Region rules. To fail the run "
      "without a failback, add `--routed`.")
 NOTE(NO_FAILOVER_UNUSED, CAVEAT, UNTESTED, "Untested",
@@ -400,8 +401,9 @@ NOTE(DEPARTED, CAVEAT, REMARK, "Split",
      "Table {table} in {regions}< comes from a replica that{-regrown}> is no longer part of its "
      "global table<, and lacks at least {count} write[|s] from {others}>.")
 NOTE(MORE_DEPARTED, FIGURE, HIDE, "Split", "{count} more replica[|s] left too.")
-NOTE(LOSS_BEFORE_WRITE, CAVEAT, UNTESTED, "Untested", "Nothing had been written in {regions} before "
-     "[its|their] data was wiped, so the run could not test for data loss.",
+NOTE(LOSS_BEFORE_WRITE, CAVEAT, UNTESTED, "Untested",
+     "Nothing had been written in {regions} before [its|their] data was wiped, so the run could "
+     "not test for data loss.",
      "Write before the fault. A scenario can wait with `until: {writes: 10}`, and a script with "
      "`tidemark wait writes`.")
 

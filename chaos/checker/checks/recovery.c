@@ -9,6 +9,12 @@
 
 #define FAILING_NS UINT64_C(1000000000) /* a shorter run of failures may be a hiccup */
 
+struct untested_names { /* those that were rejected and never worked */
+    const char *at[NAMES_MAX];
+    uint32_t count;
+    uint64_t chosen; /* the bits of the chosen names that stand for no others */
+};
+
 static void add(struct check_finding *finding, enum check_result result, const char *name,
                 const char *text, const char *advice)
 {
@@ -48,15 +54,21 @@ static bool holds_without(const struct outcome *outcome, const struct outcome_ex
     return holds;
 }
 
-/* Adds a problem that is about all names. Their waivers cover it if it is gone without them, and
- * its subject is a further name without which it would be. */
-static void add_of_all(struct check_finding *finding, struct check_problem problem)
+/* Adds a problem that is about all names, unless only the untested ones cause it. The waivers of
+ * names cover it if it is gone without them, and its subject is a further name without which it
+ * would be. */
+static void add_of_all(struct check_finding *finding, const struct untested_names *untested,
+                       struct check_problem problem)
 {
     const struct outcome *outcome = finding->outcome;
     const struct scenario_checks *checks = &outcome->scenario->checks;
-    const char *names[WAIVERS_MAX + 1], *worst = NULL, *ignored;
+    const char *names[NAMES_MAX + WAIVERS_MAX + 1], *worst = NULL, *ignored;
     const struct waiver *waiver = NULL;
-    uint32_t count = 0;
+    uint32_t count = untested->count;
+    memcpy(names, untested->at, count * sizeof(*names));
+    if (count > 0 &&
+        holds_without(outcome, problem.threshold, (struct scenario_texts){names, count}, &ignored))
+        return;
     for (uint32_t i = 0; i < checks->waiver_count; i++)
         if (checks->waivers[i].check == CHECK_RECOVERY && checks->waivers[i].subject != NULL)
             names[count++] = (waiver = &checks->waivers[i])->subject;
@@ -74,30 +86,38 @@ static void add_of_all(struct check_finding *finding, struct check_problem probl
 
 /* ---- Names ---- */
 
-/* Adds a doubt for each name that was rejected and never worked. Returns the bits of the chosen
- * names that stand for no other. */
-static uint64_t judge_rejected(struct check_finding *finding)
+static bool is_rejected(const struct operation *row)
+{
+    return row->outcome == OPERATION_REJECTED || row->status / 100 == 4;
+}
+
+static void judge_untested(struct check_finding *finding, struct untested_names *ret)
 {
     struct outcome *outcome = finding->outcome;
     const struct operation_log *log = &outcome->evidence->operations;
-    uint64_t(*counts)[OPERATION_OUTCOME_COUNT] cleanup(array_free) =
-        xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*counts));
+    struct {
+        bool worked, rejected;
+    } seen[OPERATION_TEXTS_MAX + 1] = {0};
     uint64_t rejected = 0, working = 0;
-    operations_each(row, log)
-        counts[row->name][row->outcome] += row->count;
+    operations_each(row, log) {
+        seen[row->name].worked |= row->outcome == OPERATION_OK;
+        seen[row->name].rejected |= is_rejected(row);
+    }
     for (uint16_t i = 1; i <= OPERATION_TEXTS_MAX; i++) {
         const uint64_t bit = UINT64_C(1) << outcome->operations.naming.of[i].name;
-        working |= counts[i][OPERATION_OK] > 0 ? bit : 0;
-        if (counts[i][OPERATION_OK] > 0 || counts[i][OPERATION_REJECTED] == 0)
+        working |= seen[i].worked ? bit : 0;
+        if (seen[i].worked || !seen[i].rejected)
             continue;
         const char *name = operation_texts_get(&log->names, i);
         rejected |= bit;
+        if (ret->count < NAMES_MAX)
+            ret->at[ret->count++] = name;
         add(finding, CHECK_UNKNOWN, name,
             outcome_text(outcome, "The operation %s was rejected each time, so it was not tested.",
                          name),
             "Give that request what it needs to succeed, such as a login or the right path.");
     }
-    return rejected & ~working;
+    ret->chosen = rejected & ~working;
 }
 
 static void judge_name(struct check_finding *finding, uint8_t name)
@@ -130,7 +150,7 @@ static void judge_name(struct check_finding *finding, uint8_t name)
 
 /* ---- All ---- */
 
-static void judge_evidence(struct check_finding *finding)
+static void judge_evidence(struct check_finding *finding, const struct untested_names *untested)
 {
     struct outcome *outcome = finding->outcome;
     const struct foreign_table foreign = untested_find_foreign_table(outcome);
@@ -145,22 +165,23 @@ static void judge_evidence(struct check_finding *finding)
     if (measure_lacks_operations(outcome) || untested_lacks_sandbox(outcome))
         check_add(finding, doubt);
     else if (measure_doubts_operations(outcome))
-        add_of_all(finding, doubt);
+        add_of_all(finding, untested, doubt);
 }
 
 void check_of_recovery(struct check_finding *finding)
 {
     struct outcome *outcome = finding->outcome;
+    struct untested_names untested = {0};
+    judge_untested(finding, &untested);
     for (struct outcome_expect *found = outcome->expects;
          found < outcome->expects + outcome->expect_count; found++)
         if (found->result != THRESHOLD_HOLDS && is_of_recovery(found))
-            add_of_all(finding,
+            add_of_all(finding, &untested,
                        (struct check_problem){found->result == THRESHOLD_BROKEN ? CHECK_FAILED
                                                                                 : CHECK_UNKNOWN,
                                               .metric = found->expect->metric, .threshold = found});
-    const uint64_t rejected = judge_rejected(finding);
     for (uint8_t name = 0; name < outcome->operations.naming.count; name++)
-        if (!(rejected >> name & 1))
+        if (!(untested.chosen >> name & 1))
             judge_name(finding, name);
-    judge_evidence(finding);
+    judge_evidence(finding, &untested);
 }

@@ -14,7 +14,8 @@ const char *const affected_harms[] = {HARMS(WORD)};
 struct habit {        /* of one name */
     uint64_t lag_ns;  /* the longest time from a success to its first write, before the outage */
     uint64_t last_ns; /* the start of its last success with a write */
-    uint64_t tables;  /* in which its successes before the outage have written items */
+    uint64_t last_lag_ns; /* the time from that success to its first write */
+    uint64_t tables;      /* in which its successes before the outage have written items */
     uint32_t successes, items;
     bool skips;  /* one of those successes had no write */
     bool varies; /* they wrote different numbers of items, or may have */
@@ -73,9 +74,14 @@ static void learn_habits(struct study *study)
         const uint64_t stored_ns = study->traces[row - study->log->rows].stored_ns;
         if (!is_watched(study, row) || stored_ns == 0)
             continue;
-        numbers_raise(&study->habits[row->name].last_ns, row->start_ns);
+        struct habit *habit = &study->habits[row->name];
+        const uint64_t lag_ns = numbers_since(row->end_ns, stored_ns);
+        if (row->start_ns >= habit->last_ns) {
+            habit->last_ns = row->start_ns;
+            habit->last_lag_ns = lag_ns;
+        }
         if (stored_ns < study->outage_ns)
-            numbers_raise(&study->habits[row->name].lag_ns, numbers_since(row->end_ns, stored_ns));
+            numbers_raise(&habit->lag_ns, lag_ns);
     }
     operations_each(row, study->log) {
         const struct affected_trace *trace = &study->traces[row - study->log->rows];
@@ -116,11 +122,16 @@ static bool was_refused(const struct study *study, const struct operation *row,
                 numbers_below(study->refusals_ns, study->refusal_count, row->start_ns));
 }
 
-/* Whether the program was stopped before its worker could make the operation's writes. */
+/* Whether the program was stopped before its worker could make the operation's writes. A slow
+ * worker may have made no write before the outage, so the lag of its last write counts too. */
 static bool is_cut_short(const struct study *study, const struct operation *row)
 {
+    const struct habit *habit = &study->habits[row->name];
+    uint64_t lag_ns = habit->lag_ns;
+    if (row->start_ns > habit->last_ns)
+        numbers_raise(&lag_ns, habit->last_lag_ns);
     return study->log->source == OPERATIONS_OF_PROGRAM &&
-           row->end_ns + 2 * study->habits[row->name].lag_ns >= study->log->stopped_ns;
+           row->end_ns + 2 * lag_ns >= study->log->stopped_ns;
 }
 
 static void judge_success(struct study *study, const struct operation *row)

@@ -60,6 +60,16 @@ static json_t *checks_of(const struct row *row)
     return all;
 }
 
+/* One cause may fail several checks, or one check for several subjects. */
+static bool is_new_cause(const struct row *row, uint32_t problem)
+{
+    for (uint32_t i = 0; i < problem; i++)
+        if (row->problems[i].is_cause &&
+            strcmp(row->problems[i].code, row->problems[problem].code) == 0)
+            return false;
+    return true;
+}
+
 static void set_verdict(json_t *json, const struct row *row)
 {
     json_t *untested = json_array(), *causes = json_array();
@@ -71,7 +81,7 @@ static void set_verdict(json_t *json, const struct row *row)
     }
     for (uint32_t i = 0; i < row->problem_count; i++) {
         advice = advice != NULL ? advice : row->problems[i].advice;
-        if (row->problems[i].is_cause)
+        if (row->problems[i].is_cause && is_new_cause(row, i))
             json_array_append_new(causes, json_string(row->problems[i].code));
     }
     set_text(json, "command", row->command);

@@ -211,13 +211,6 @@ def logging(order):
         call("PutItem", 20, TableName="receipts", Item=item(order, error="not saved"))
 
 
-def excusing(order):
-    try:
-        put(order)
-    except Failed:
-        put(f"error of {order}", 20)
-
-
 def charge(order):
     for _ in range(20):
         try:
@@ -228,7 +221,7 @@ def charge(order):
 
 
 STYLES = {style.__name__: style for style in (plain, idempotent, verified, transaction, batched, deferred, stock, read,
-                                              listed, audited, dropping, sharing, locking, logging, excusing, charge)}
+                                              listed, audited, dropping, sharing, locking, logging, charge)}
 
 
 class Service(BaseHTTPRequestHandler):

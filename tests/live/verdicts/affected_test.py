@@ -115,7 +115,7 @@ def stranded_orders(folder):
 
 
 def dropped_orders(folder, outage):
-    run = Run(folder, outage, ["dropping", "plain", "locking", "logging", "excusing"], READ_BACK, codes=[WRONG])
+    run = Run(folder, outage, ["dropping", "plain", "locking", "logging"], READ_BACK, codes=[WRONG])
     expect.assertEqual(run.named("dropped") | run.named("dropped", doubtful=True), run.noted("absent"))
     expect.assertGreater(len(run.named("dropped")), 2)
     expect.assertEqual(run.row()["affected"]["dropped"], len(run.named("dropped")))

@@ -295,7 +295,7 @@ class Lost(unittest.TestCase):
         notes.one(report, "lost_unlisted", count=5)
         self.assertEqual(notes.one(report, "lost")["rpo"]["at_least"], notes.one(before, "lost")["rpo"])
         self.assertEqual((report["counts"][DISK], report["accounting"]["lost"]), (5, 5))
-        for limit, status in ("4", 1), ("5", 3):
+        for limit, status in ("4 writes", 1), ("5 writes", 3):
             self.cluster.command("report", "--json", "--rpo", limit, status=status)
             self.cluster.command("report", "--json", "--rpo", limit, "--table", "orders", status=status)
         self.cluster.command("rpo", "--table", "orders", status=1)

@@ -124,9 +124,9 @@ class Case(unittest.TestCase):
         return [remark["label"] for remark in json.loads((self.folder / out / "outages.json").read_text())["remarks"]]
 
     def junit(self):
-        """Returns the kind of each case that did not pass."""
+        """Returns the kind of each outage's case, and of the drill's, that did not pass."""
         return {case.get("name"): part.tag for case in ElementTree.parse(self.folder / "out/junit.xml").iter("testcase")
-                for part in case if part.tag != "system-out"}
+                for part in case if part.tag != "system-out" and case.get("name") in (*OUTAGES, "drill")}
 
 
 class Options(Case):
@@ -446,8 +446,9 @@ class Examples(Case):
             "stays": (3, "isolated", "--tables", "strong.yaml", "--", *WRITE, "stay"),
             "homes": (0, "dns,errors", "--tables", "tables.yaml", "--cluster", "homes.yaml",
                       "--accept", "no_sandbox", "--", *WRITE),
-            "service": (0, "crash,isolated", "--tables", SHOP / "tables.yaml", "--health", "/health", "--service",
-                        shlex.join([sys.executable, f"{SHOP}/shop.py"]), "--", sys.executable, SHOP / "users.py", "99")}
+            "service": (0, "crash,isolated", "--tables", SHOP / "tables.yaml", "--health", "/health", "--accept",
+                        "overwrites=orders", "--service", shlex.join([sys.executable, f"{SHOP}/shop.py"]), "--",
+                        sys.executable, SHOP / "users.py", "99")}
         times = "--jobs", "2", "--before", "2s", "--for", "8s", "--after", "8s"
         with ThreadPoolExecutor(len(drills)) as threads:
             moves, stays, homes, service = threads.map(

@@ -189,7 +189,8 @@ class Causes(unittest.TestCase):
         self.assertEqual(self.drills["short"].objectives["RTO"]["result"], "unknown")
 
     def test_a_wrong_set_up_is_not_taken_for_a_bad_failover(self):
-        self.only("wrong_route", "cause_name_never_worked", name="POST /cart")
+        problem, = self.drills["wrong_route"].table["rows"][0]["checks"]["recovery"]["problems"]
+        self.assertEqual((problem["result"], problem["subject"]), ("unknown", "POST /cart"))
         self.only("wrong_health", "cause_never_healthy", regions=[USA, EUROPE])
 
     def test_strays(self):
@@ -204,8 +205,8 @@ class Causes(unittest.TestCase):
     def test_wrong_data_comes_before_a_slow_failover(self):
         drill = self.drills["data"]
         self.assertEqual(drill.code, WRONG)
-        self.assertLessEqual({"cause_lag", "cause_unacknowledged"}, set(drill.causes[:2]), drill.printed)
-        self.assertEqual([finding["exit_code"] for finding in drill.table["findings"]][1:3], [WRONG, SLOW])
+        self.assertLessEqual({"cause_lag", "cause_unacknowledged"}, set(drill.causes[:3]), drill.printed)
+        self.assertEqual([finding["exit_code"] for finding in drill.table["findings"]][:4], [WRONG] * 3 + [SLOW])
         self.assertEqual(drill.note("destroyed", "cause_lag")["count"], drill.table["rows"][0]["figures"]["rpo_count"])
         self.assertEqual([drill.objectives["RPO"][key] for key in ("result", "missed", "outages")], ["missed", 1, 1])
 

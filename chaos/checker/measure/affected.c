@@ -11,10 +11,10 @@
 #define WORD(name, text) text,
 const char *const affected_harms[] = {HARMS(WORD)};
 
-struct habit {        /* of one name */
-    uint64_t lag_ns;  /* the longest time from a success to its first write, before the outage */
-    uint64_t last_ns; /* the start of its last success with a write */
-    uint64_t last_lag_ns; /* the time from that success to its first write */
+struct habit {            /* of one name */
+    uint64_t lag_ns;      /* the longest time from a success to its last item, before the outage */
+    uint64_t last_ns;     /* the start of its last success that stored all its items */
+    uint64_t last_lag_ns; /* the time from that success to its last item */
     uint64_t tables;      /* in which its successes before the outage have written items */
     uint32_t successes, items;
     bool skips;  /* one of those successes had no write */
@@ -71,17 +71,9 @@ static bool is_before_outage(const struct study *study, const struct operation *
 static void learn_habits(struct study *study)
 {
     operations_each(row, study->log) {
-        const uint64_t stored_ns = study->traces[row - study->log->rows].stored_ns;
-        if (!is_watched(study, row) || stored_ns == 0)
-            continue;
-        struct habit *habit = &study->habits[row->name];
-        const uint64_t lag_ns = numbers_since(row->end_ns, stored_ns);
-        if (row->start_ns >= habit->last_ns) {
-            habit->last_ns = row->start_ns;
-            habit->last_lag_ns = lag_ns;
-        }
-        if (stored_ns < study->outage_ns)
-            numbers_raise(&habit->lag_ns, lag_ns);
+        const uint64_t done_ns = study->traces[row - study->log->rows].done_ns;
+        if (is_watched(study, row) && done_ns < study->outage_ns)
+            numbers_raise(&study->habits[row->name].lag_ns, numbers_since(row->end_ns, done_ns));
     }
     operations_each(row, study->log) {
         const struct affected_trace *trace = &study->traces[row - study->log->rows];
@@ -93,6 +85,15 @@ static void learn_habits(struct study *study)
         habit->items = trace->items;
         habit->tables |= trace->tables;
         habit->successes++;
+    }
+    operations_each(row, study->log) {
+        const struct affected_trace *trace = &study->traces[row - study->log->rows];
+        struct habit *habit = &study->habits[row->name];
+        if (!is_watched(study, row) || trace->done_ns == 0 || row->start_ns < habit->last_ns ||
+            (!habit->varies && trace->items < habit->items))
+            continue;
+        habit->last_ns = row->start_ns;
+        habit->last_lag_ns = numbers_since(row->end_ns, trace->done_ns);
     }
 }
 

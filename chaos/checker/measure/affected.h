@@ -65,6 +65,7 @@ struct affected_tracer {
 
 struct affected_trace {
     uint64_t stored_ns;  /* the end of its first write to an item that it stored; 0: it has none */
+    uint64_t done_ns;    /* likewise, to the item of its own that it stored last */
     uint64_t tables;     /* of `items` */
     uint32_t items;      /* that it has put or updated for itself alone */
     uint32_t unfinished; /* those of them to which its last write has failed for good */

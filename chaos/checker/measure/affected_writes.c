@@ -199,14 +199,18 @@ static void trace_item(const struct affected_tracer *tracer, uint32_t first, uin
                        struct affected_trace *trace)
 {
     const enum item_state state = state_of_item(tracer, first, end);
+    uint64_t stored_ns = UINT64_MAX;
     for (uint32_t i = first; i < end; i++) {
         const struct history_op *op = tracer->writes[i].op;
         trace->refused |= op->reason == HISTORY_REASON_CONDITION && state != ITEM_OWN;
         trace->failed |= !history_answered(op);
-        if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&
-            (trace->stored_ns == 0 || op->return_ns < trace->stored_ns))
-            trace->stored_ns = op->return_ns;
+        numbers_lower(&stored_ns, op->return_ns);
     }
+    if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&
+        (trace->stored_ns == 0 || stored_ns < trace->stored_ns))
+        trace->stored_ns = stored_ns;
+    if (state == ITEM_OWN)
+        numbers_raise(&trace->done_ns, stored_ns);
     trace->unsure |= state == ITEM_UNSURE;
     trace->uncounted |= state == ITEM_UNSURE || state == ITEM_TOUCHED;
     if (state == ITEM_OWN && (table_of(tracer, first) & tracer->tables) != 0) {
@@ -226,6 +230,7 @@ struct affected_trace affected_trace(struct affected_tracer *tracer, const struc
         trace = (struct affected_trace){row->end_ns, .uncounted = true};
     for (uint32_t first = 0, end; first < tracer->write_count; first = end)
         trace_item(tracer, first, end = end_of_item(tracer, first), &trace);
+    numbers_raise(&trace.done_ns, trace.stored_ns);
     return trace;
 }
 

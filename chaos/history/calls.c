@@ -377,6 +377,22 @@ static bool may_build(const struct versions *versions, const struct history_op *
     return op->action == HISTORY_ACTION_UPDATES && op->paths == 0;
 }
 
+/* Whether both updates have changed one attribute by building on its old value. */
+static bool builds_twice(const struct versions *versions, const struct history_op *a,
+                         const struct history_op *b)
+{
+    for (uint32_t i = 0; a->paths != 0 && i < versions->paths[a->paths].count; i++)
+        for (uint32_t j = 0; b->paths != 0 && j < versions->paths[b->paths].count; j++) {
+            const struct versions_path x = versions->paths[a->paths].at[i],
+                                       y = versions->paths[b->paths].at[j];
+            if (x.name == y.name && x.inner == y.inner && x.method == VERSIONS_BUILDS &&
+                y.method == VERSIONS_BUILDS && x.change != VERSIONS_UNCHANGED &&
+                y.change == VERSIONS_CHANGED)
+                return true;
+        }
+    return false;
+}
+
 /* Says whether the `later` version stands on the `first`. No response has named the parent of an
  * unnamed version, but a Region has had its own earlier writes. */
 static enum repeat_kind judge_descent(const struct joining *joining, uint32_t first, uint32_t later)
@@ -588,6 +604,35 @@ static void find_other_bodies(struct joining *joining)
             note_repeat(joining, REPEAT_OTHER_BODY, moments[i - 1].op, moments[i].op);
 }
 
+/* Finds the updates that one operation has sent again with another body, after an error. Only those
+ * count that build on the old value, because a new timestamp alone does no harm. */
+static void find_resent_by_operation(struct joining *joining)
+{
+    const struct history_op *ops = joining->ops;
+    const struct moment *moments = joining->moments;
+    joining->count = 0;
+    for (uint32_t i = 0; i < joining->calls->history->count; i++) {
+        const uint32_t owner = has_updated(&ops[i]) && joining->troubled[ops[i].key]
+                                   ? versions_owner_hash(joining->versions, i)
+                                   : 0;
+        if (owner != 0)
+            joining->moments[joining->count++] =
+                (struct moment){ops[i].key, owner, ops[i].invoke_ns, .op = i};
+    }
+    sort_moments(joining);
+    bool counted = false;
+    for (size_t i = 1; i < joining->count; i++) {
+        const struct history_op *sent = &ops[moments[i - 1].op], *next = &ops[moments[i].op];
+        enum repeat_kind kind = REPEAT_NONE;
+        if (are_alike(&moments[i - 1], &moments[i]) && sent->outcome == HISTORY_INFO &&
+            sent->digest != next->digest && builds_twice(joining->versions, sent, next))
+            kind = judge_pair(joining, (uint32_t)sent->written, (uint32_t)next->written, true);
+        if (!counted)
+            note_repeat(joining, kind, moments[i - 1].op, moments[i].op);
+        counted = kind != REPEAT_NONE;
+    }
+}
+
 /* Finds the writes whose response may not have been read, and whose body was then sent again. */
 static void find_resent_after_reset(struct joining *joining)
 {
@@ -684,6 +729,7 @@ void calls_init(struct calls *calls, const struct history *history, struct versi
     find_repeated_calls(&joining);
     find_repeated_batches(&joining);
     find_other_bodies(&joining);
+    find_resent_by_operation(&joining);
     find_resent_after_reset(&joining);
     count_repeats(&joining);
     free(joining.repeats);

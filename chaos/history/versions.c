@@ -8,6 +8,7 @@
 
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/base/crc32c.h"
 #include "conflict/base/plant.h"
 #include "conflict/base/search.h"
 #include "conflict/version_text.h"
@@ -253,6 +254,14 @@ uint32_t versions_find_claims(const struct versions *versions, uint32_t op,
         end++;
     *ret = end > first ? &claims[first] : NULL;
     return end - first;
+}
+
+uint32_t versions_owner_hash(const struct versions *versions, uint32_t op)
+{
+    const struct versions_claim *claim;
+    return versions != NULL && versions_find_claims(versions, op, &claim) == 1
+               ? crc32c(0, bytes_make(claim->id.at, sizeof(claim->id.at)))
+               : 0;
 }
 
 void versions_fork(const struct versions *from, struct versions *ret)

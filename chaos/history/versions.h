@@ -156,6 +156,8 @@ void versions_add_claim(struct versions *versions, struct versions_claim claim);
 /* Finds the claims on the write with this index. Returns their number. */
 uint32_t versions_find_claims(const struct versions *versions, uint32_t op,
                               const struct versions_claim **ret);
+/* Returns a hash of the operation's id that this write holds. 0: it holds none, or several. */
+uint32_t versions_owner_hash(const struct versions *versions, uint32_t op);
 /* Makes a copy for the judge, which may add versions and set the members marked "judged". The copy
  * borrows all else from the original. */
 void versions_fork(const struct versions *from, struct versions *ret);

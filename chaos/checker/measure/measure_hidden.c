@@ -24,12 +24,13 @@ static uint64_t subject_of(const struct history *history, const struct history_o
            (uint64_t)op->table << 32 | (unit != 0 ? unit : item);
 }
 
-/* A write with other content may be another user's, unless a unit says otherwise. */
+/* A write with other content may be another user's, unless a unit or an id says otherwise. */
 static uint32_t content_of(const struct history *history, const struct history_op *op)
 {
     if (!failover_is_write(op) || versions_work_of(history, op).unit != 0)
         return 0;
-    return op->part != 0 ? op->part : op->digest;
+    const uint32_t owner = versions_owner_hash(history->versions, (uint32_t)(op - history->ops));
+    return owner != 0 ? owner : op->part != 0 ? op->part : op->digest;
 }
 
 static int by_start(const void *a, const void *b)

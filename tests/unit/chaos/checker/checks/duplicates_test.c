@@ -121,6 +121,26 @@ static void another_body_is_another_request(void **state)
     expect(model, CHECK_PASSED, 0, 1);
 }
 
+static void one_operation_may_repeat_an_add_with_another_body(void **state)
+{
+    (void)state;
+    static const uint8_t paths[][TAIL_PATH_LEN] = {
+        {0, 1, 0, VERSIONS_CHANGED << 2 | VERSIONS_REPLACES},
+        {0, 1, 0, VERSIONS_CHANGED << 2 | VERSIONS_BUILDS}};
+    static const struct journal_id ids[] = {{.id.at = {1}}, {.id.at = {2}}};
+    for (int adds = 0; adds < 2; adds++)
+        for (int other = 0; other < 2; other++) {
+            struct replicas *model = begin(TABLE_EVENTUAL, "");
+            struct replicas_row *tries[] = {try(model, US, KEY, true, JOURNAL_UNTOLD, NULL), NULL};
+            tries[1] = try(model, US, KEY, true, JOURNAL_DONE, NULL);
+            for (int i = 0; i < 2; i++) {
+                tries[i]->item.paths = bytes_make(paths[adds], TAIL_PATH_LEN);
+                tries[i]->row.ids = (struct journal_ids){&ids[i * other], .count = 1};
+            }
+            expect(model, adds && !other ? CHECK_FAILED : CHECK_PASSED, adds && !other, 1);
+        }
+}
+
 static void a_threshold_or_a_waiver_replaces_the_default(void **state)
 {
     (void)state;
@@ -178,6 +198,7 @@ int main(void)
         cmocka_unit_test(an_equal_put_fails_only_if_it_undoes_another_write),
         cmocka_unit_test(a_put_without_a_response_is_unknown_if_it_may_have_undone_a_write),
         cmocka_unit_test(another_body_is_another_request),
+        cmocka_unit_test(one_operation_may_repeat_an_add_with_another_body),
         cmocka_unit_test(a_threshold_or_a_waiver_replaces_the_default),
         cmocka_unit_test(drawn_retries_agree_with_their_ledger),
     };

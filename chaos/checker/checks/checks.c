@@ -119,9 +119,23 @@ void check_take_gap(struct check_finding *finding, enum scenario_metric metric)
         check_add(finding, (struct check_problem){CHECK_UNKNOWN, .metric = metric});
 }
 
+static int by_subject(const void *a, const void *b)
+{
+    return strcmp(((const struct check_problem *)a)->subject,
+                  ((const struct check_problem *)b)->subject);
+}
+
+void check_sort_since(struct check_finding *finding, uint32_t first)
+{
+    if (finding->count > first)
+        qsort(finding->problems + first, finding->count - first, sizeof(*finding->problems),
+              by_subject);
+}
+
 void check_take_harm(struct check_finding *finding, enum harm harm, const char *harm_text,
                      const char *advice)
 {
+    const uint32_t first = finding->count;
     struct outcome *outcome = finding->outcome;
     const struct operation_log *log = &outcome->evidence->operations;
     uint32_t(*counts)[2] cleanup(array_free) = xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*counts));
@@ -142,4 +156,5 @@ void check_take_harm(struct check_finding *finding, enum harm harm, const char *
                                             subject, harm_text),
                                advice, .metric = SCENARIO_METRIC_COUNT});
     }
+    check_sort_since(finding, first);
 }

@@ -61,5 +61,8 @@ void check_take_gap(struct check_finding *finding, enum scenario_metric metric);
  * "3 operations of NAME". */
 void check_take_harm(struct check_finding *finding, enum harm harm, const char *harm_text,
                      const char *advice);
+/* Sorts the problems from this one on by their subjects, which they all have. A saved run numbers
+ * its operations' names in another order, and `recheck` must print the same. */
+void check_sort_since(struct check_finding *finding, uint32_t first);
 
 #endif

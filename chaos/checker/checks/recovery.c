@@ -117,6 +117,7 @@ static void judge_untested(struct check_finding *finding, struct untested_names 
                          name),
             "Give that request what it needs to succeed, such as a login or the right path.");
     }
+    check_sort_since(finding, 0);
     ret->chosen = rejected & ~working;
 }
 
@@ -125,6 +126,7 @@ static void judge_name(struct check_finding *finding, uint8_t name)
     struct outcome *outcome = finding->outcome;
     const struct operation_figures *found = &outcome->operations;
     const char *text = found->naming.names[name];
+    const uint32_t before = finding->count;
     for (uint32_t i = 0; i < found->disturbance_count && found->required; i++) {
         const struct disturbance *outage = &found->disturbances[i];
         const uint64_t ns = outage->to_ns - outage->from_ns;
@@ -140,7 +142,9 @@ static void judge_name(struct check_finding *finding, uint8_t name)
                           .metric = METRIC_FAILOVER});
     }
     const struct recovery_failures last = found->figures.names[name].last_failures;
-    if (last.to_ns != 0)
+    /* A name that has never worked needs no second problem. */
+    if (last.to_ns != 0 &&
+        (finding->count == before || found->figures.names[name].counts[OPERATION_OK] > 0))
         add(finding, last.to_ns - last.from_ns > FAILING_NS ? CHECK_FAILED : CHECK_UNKNOWN, text,
             outcome_text(outcome, "The run ended while %s had been failing for %s.", text,
                          text_duration(last.to_ns - last.from_ns).text),

@@ -68,8 +68,9 @@ bool comparison_add_waivers(struct comparison *comparison, struct row_waivers wa
             continue;
         }
         char *text cleanup(text_release) =
-            text_new("The waiver %s is refused, because this drill has no such %s.", each->text,
-                     scenario_check_subjects(each->waiver.check));
+            text_new("The waiver %s is refused, because this drill has no such %s.%s", each->text,
+                     scenario_check_subjects(each->waiver.check),
+                     strchr(each->text, '{') != NULL ? " A request's name has * for each id." : "");
         if (comparison->setup == NULL)
             comparison->setup = json_array();
         json_array_append_new(comparison->setup, text_json_new(text));

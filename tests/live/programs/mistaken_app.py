@@ -64,7 +64,7 @@ class Service(BaseHTTPRequestHandler):
         table = self.path[1:].partition("?")[0]
         cold = "cold-restart" in MISTAKES and self.restarted and time.monotonic() < BEGAN + 9
         if table not in ("orders", "carts"):
-            self.answer(404)
+            self.answer(500 if table == "broken" else 404)
         else:
             self.answer(201 if not cold and call(region_of(table, REGION), "PutItem", table) else 503)
 

@@ -102,6 +102,7 @@ class Causes(unittest.TestCase):
         "retries": ("slow", *worker("many-retries")),
         "no_failover": ("crash", *worker("no-failover")),
         "short": ("crash", "--rto", "60s", *service(routing="ttl=20s")),
+        "broken_route": ("hang", *service(paths=("/orders", "/broken"))),
         "wrong_route": ("hang", *service(paths=("/orders", "/cart"))),
         "wrong_health": ("hang", *service(health="/healthz")),
         "strays": ("isolated", "--cluster", "homes.json", *worker("standby-first")),
@@ -189,6 +190,7 @@ class Causes(unittest.TestCase):
         self.assertEqual(self.drills["short"].objectives["RTO"]["result"], "unknown")
 
     def test_a_wrong_set_up_is_not_taken_for_a_bad_failover(self):
+        self.only("broken_route", "cause_name_never_worked", name="POST /broken")
         problem, = self.drills["wrong_route"].table["rows"][0]["checks"]["recovery"]["problems"]
         self.assertEqual((problem["result"], problem["subject"]), ("unknown", "POST /cart"))
         self.only("wrong_health", "cause_never_healthy", regions=[USA, EUROPE])

@@ -185,9 +185,6 @@ void fault_end_on_part(struct fault *fault, const struct command_fault *wanted)
     struct fault whole = *fault;
     if (!take_part(&fault->active, wanted)) {
         fault_end_by(fault, wanted->command);
-        /* Note the end now, because a report may follow the command before the next tick. */
-        if (fault->of_command && fault->verb->apply != NULL)
-            fault_log_end(fault);
         return;
     }
     struct command_fault named = {.verb = fault->active.spec->verb,

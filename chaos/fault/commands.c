@@ -422,6 +422,9 @@ bool commands_api(struct inject *inject, struct region_process *region, enum api
         if (fault->verb == &errors ? sum_errors(list, spec->verb, fault->record->scope) == 0
                                    : verb == API_FAULT_HEAL && is_healed(spec, given))
             fault_end_on_part(fault, &wanted);
+        /* Note the end now, because the Region's response to this list brings no tick. */
+        if (fault->verb == &errors && !fault->active.lasts)
+            fault_log_end(fault);
     }
     for (const struct api_fault *at = list->at; at < list->at + list->count; at++) {
         struct buf scope cleanup(buf_deinit) = {0};

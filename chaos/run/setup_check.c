@@ -109,9 +109,10 @@ static bool has_direct_writes(const struct run *run)
     return false;
 }
 
+/* After a line that cannot be read, the run has not waited for the first call. */
 static void stop_if_nothing_is_tested(struct run *run)
 {
-    if (!is_due(run) || has_direct_writes(run))
+    if (!is_due(run) || has_direct_writes(run) || run->operations.log.unread.count > 0)
         return;
     if (run->scenario->service.regions != 0 && !run->operations.reader.attempts.worked &&
         !instances_attempts(run->cluster.instances).got_2xx &&

@@ -2,6 +2,8 @@
 
 #include "chaos/history/operations/naming.h"
 
+#include <fnmatch.h>
+
 #include "chaos/base/text/text.h"
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
@@ -130,6 +132,27 @@ static void find_usual_rejections(const struct candidate *candidates, uint32_t c
         naming->of[i].rejects = 2 * rejected[naming->of[i].name] > calm[naming->of[i].name];
 }
 
+/* A random id may lack digits, and so look like a word. It occurs once, and a login page often. */
+static void find_usual_redirects(const struct operation_log *log, uint64_t calm_until_ns,
+                                 struct naming *naming)
+{
+    uint64_t counts[OPERATION_TEXTS_MAX + 1] = {0};
+    operations_each(row, log) {
+        if (!operation_is_redirect(row))
+            continue;
+        counts[row->location] += row->count;
+        if (row->end_ns <= calm_until_ns)
+            naming->redirected[row->location] |= UINT64_C(1) << naming->of[row->name].name;
+    }
+    for (uint16_t usual = 1; usual <= log->locations.count; usual++) {
+        const char *pattern = operation_texts_get(&log->locations, usual);
+        for (uint16_t i = 1; strchr(pattern, '*') != NULL && i <= log->locations.count; i++)
+            if (counts[i] == 1 &&
+                fnmatch(pattern, operation_texts_get(&log->locations, i), FNM_PATHNAME) == 0)
+                naming->redirected[i] |= naming->redirected[usual];
+    }
+}
+
 void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, struct arena *arena,
                    struct naming *ret)
 {
@@ -157,9 +180,7 @@ void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, stru
             ret->of[at->number].name = share(ret, name != NULL ? name : OTHER);
     }
     find_usual_rejections(candidates, count, ret);
-    operations_each(row, log)
-        if (operation_is_redirect(row) && row->end_ns <= calm_until_ns)
-            ret->redirected[row->location] |= UINT64_C(1) << ret->of[row->name].name;
+    find_usual_redirects(log, calm_until_ns, ret);
 }
 
 struct operation naming_apply(const struct naming *naming, struct operation operation)

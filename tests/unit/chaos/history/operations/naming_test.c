@@ -119,6 +119,8 @@ static void only_a_usual_redirect_succeeds(void **state)
     } cases[] = {{"POST /orders", "/orders/17", 303, CALM_NS, OPERATION_OK},
                  {"GET /account", "", 200, CALM_NS, OPERATION_OK},
                  {"POST /orders", "/orders/18?new", 302, CALM_NS + 1, OPERATION_OK},
+                 {"POST /orders", "/orders/once", 303, CALM_NS + 1, OPERATION_OK},
+                 {"POST /orders", "/orders/sorry", 303, CALM_NS + 1, OPERATION_FAILED},
                  {"POST /orders", "/login", 303, CALM_NS + 1, OPERATION_FAILED},
                  {"GET /account", "/orders/17", 307, CALM_NS + 1, OPERATION_FAILED},
                  {"GET /account", "?login", 302, CALM_NS + 1, OPERATION_FAILED},
@@ -129,7 +131,7 @@ static void only_a_usual_redirect_succeeds(void **state)
     struct naming naming;
     for (size_t i = 0; i < array_len(cases); i++) {
         add(&log, cases[i].name, OPERATION_OK, cases[i].at_ns, 1);
-        log.rows[i].count = 3;
+        log.rows[i].count = strstr(cases[i].location, "once") != NULL ? 1 : 3;
         log.rows[i].status = cases[i].status;
         log.rows[i].location =
             naming_add_location(&log.locations, bytes_text(cases[i].location), &scratch);

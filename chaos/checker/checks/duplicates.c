@@ -18,7 +18,7 @@ static void add_repeats(struct check_finding *finding, const char *table,
     check_add(finding,
               (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count, text,
                                      "Give the write a condition that fails once it has taken "
-                                     "effect, such as on a version or on the request's id.",
+                                     "effect, such as on the request's id.",
                                      .metric = METRIC_REPEATED_WRITES});
 }
 

@@ -8,6 +8,9 @@
 #include "conflict/base/array.h"
 
 #define FAILING_NS UINT64_C(1000000000) /* a shorter run of failures may be a hiccup */
+#define FAILBACK_ADVICE                                                                            \
+    "Make sure that the Region which has come back works before users return to it. If it "        \
+    "only needs more time, wait longer after the outage (--after)."
 
 struct untested_names { /* those that were rejected and never worked */
     const char *at[NAMES_MAX];
@@ -148,8 +151,13 @@ static void judge_name(struct check_finding *finding, uint8_t name)
         add(finding, last.to_ns - last.from_ns > FAILING_NS ? CHECK_FAILED : CHECK_UNKNOWN, text,
             outcome_text(outcome, "The run ended while %s had been failing for %s.", text,
                          text_duration(last.to_ns - last.from_ns).text),
-            "Make sure that the Region which has come back works before users return to it. If it "
-            "only needs more time, wait longer after the outage (--after).");
+            FAILBACK_ADVICE);
+    const uint64_t hang_ns = found->figures.names[name].last_hang_ns;
+    if (hang_ns != 0 && finding->result == CHECK_PASSED)
+        add(finding, CHECK_UNKNOWN, text,
+            outcome_text(outcome, "The run ended while %s had been waiting for %s.", text,
+                         text_duration(hang_ns).text),
+            FAILBACK_ADVICE);
 }
 
 /* ---- All ---- */

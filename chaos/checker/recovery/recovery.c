@@ -14,6 +14,7 @@
 #include "conflict/base/search.h"
 
 #define HANG_NS UINT64_C(1000000000)
+enum { SUCCESSES_OF_RECOVERY = 10 }; /* in a row, which end any run of failures */
 
 /* The operations of one name, or some of them. */
 struct rows {
@@ -456,22 +457,43 @@ static uint64_t find_slow_before(const struct judge *judge, struct rows rows)
     return threshold_ns != 0 && longest_ns > threshold_ns ? longest_ns : 0;
 }
 
-/* Notes the failures that end the name's operations, as far as they began after all faults. */
-static struct recovery_failures find_last_failures(const struct recovery_history *history,
-                                                   struct rows rows)
+/* Finds the failures after all faults that last until the name's end. Successes may lie between
+ * them, as when only one of two Regions fails. */
+static struct recovery_failures find_last_failures(struct rows rows, uint64_t healed_ns)
 {
     struct recovery_failures last = {0};
-    uint64_t healed_ns = 0;
-    for (uint32_t i = 0; i < history->disturbance_count; i++)
-        numbers_raise(&healed_ns, history->disturbances[i].to_ns);
+    uint64_t successes = 0, between = 0; /* since the last failure; the most between two */
     rows_each(row, rows) {
-        if (row->outcome == OPERATION_FAILED && row->start_ns > healed_ns)
-            last = (struct recovery_failures){last.to_ns != 0 ? last.from_ns : row->start_ns,
-                                              .to_ns = row->end_ns};
-        else if (row->outcome != OPERATION_UNFINISHED)
-            last = (struct recovery_failures){0};
+        if (row->outcome != OPERATION_FAILED || row->start_ns <= healed_ns) {
+            successes += row->outcome != OPERATION_UNFINISHED ? row->count : 0;
+            continue;
+        }
+        if (last.to_ns == 0 || successes >= SUCCESSES_OF_RECOVERY) {
+            last.from_ns = row->start_ns;
+            successes = between = 0;
+        }
+        last.to_ns = row->end_ns;
+        numbers_raise(&between, successes);
+        successes = 0;
     }
-    return last;
+    const bool lasts =
+        successes == 0 || (successes < SUCCESSES_OF_RECOVERY && successes <= 2 * between &&
+                           last.to_ns - last.from_ns > HANG_NS);
+    return lasts ? last : (struct recovery_failures){0};
+}
+
+static void judge_end(const struct judge *judge, struct rows rows, struct recovery_name *own)
+{
+    uint64_t healed_ns = 0, usual_ns = HANG_NS;
+    for (uint32_t i = 0; i < judge->history->disturbance_count; i++)
+        numbers_raise(&healed_ns, judge->history->disturbances[i].to_ns);
+    rows_each(row, rows)
+        numbers_raise(&usual_ns, row->end_ns <= judge->beginning_ns ? 2 * row->wait_ns : 0);
+    rows_each(row, rows)
+        if (row->outcome == OPERATION_UNFINISHED && row->start_ns > healed_ns &&
+            row->wait_ns > usual_ns)
+            numbers_raise(&own->last_hang_ns, row->wait_ns);
+    own->last_failures = find_last_failures(rows, healed_ns);
 }
 
 static void judge_waits(const struct judge *judge, uint8_t name)
@@ -502,7 +524,7 @@ static void judge_waits(const struct judge *judge, uint8_t name)
     }
     own->counts[OPERATION_FAILED] += judge->history->tolerated[name];
     figures->counts[OPERATION_FAILED] += judge->history->tolerated[name];
-    own->last_failures = find_last_failures(judge->history, rows);
+    judge_end(judge, rows, own);
     own->slow_before_ns = find_slow_before(judge, rows);
     numbers_raise(&figures->least_ns, own->slow_before_ns == 0 ? own->longest_wait_ns : 0);
 }

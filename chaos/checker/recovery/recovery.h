@@ -69,7 +69,9 @@ struct recovery_name {
     uint64_t recovery_ns;    /* its longest; 0: it needed none; or RECOVERY_NEVER */
     uint64_t stall_ns;       /* its longest in an outage; 0: it had none */
     uint16_t error;          /* of its first failure that counts */
-    struct recovery_failures last_failures; /* after all faults, with no other outcome since */
+    struct recovery_failures last_failures; /* after all faults, and until the end */
+    uint64_t
+        last_hang_ns; /* its longest unusual wait that began after all faults and never ended */
 };
 
 struct recovery_figures {

@@ -226,11 +226,30 @@ static void a_name_that_was_slow_before_gives_no_lower_bound(void **state)
     }
 }
 
+static void a_name_must_work_at_the_end(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *name;
+        uint64_t failing, waiting; /* tenths of a second */
+    } cases[] = {{"oxooxxxo", 0, 0},     {"oxoooxxx", 21, 0},        {"oxooxoxoxoo", 41, 0},
+                 {"oxooxoxoxooo", 0, 0}, {"oxooxoooooooooox", 1, 0}, {"oxooou--", 0, 21},
+                 {"oxooou", 0, 0}};
+    for (size_t i = 0; i < array_len(cases); i++) {
+        struct recovery_figures figures;
+        measure(&(struct drawing){"", " ## ", {cases[i].name}, .required = true}, 0, &figures);
+        const struct recovery_failures last = figures.names[0].last_failures;
+        assert_int_equal(last.to_ns - last.from_ns, cases[i].failing * TENTH_NS);
+        assert_int_equal(figures.names[0].last_hang_ns, cases[i].waiting * TENTH_NS);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_drawing_has_its_bounds),
         cmocka_unit_test(each_name_has_its_figures),
+        cmocka_unit_test(a_name_must_work_at_the_end),
         cmocka_unit_test(a_name_that_was_slow_before_gives_no_lower_bound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -211,7 +211,8 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
                   outcome_has_threshold(outcome, METRIC_FAILED_OVER);
     if (rto->result == OBJECTIVE_MET && (waited || untested_lacks_sandbox(outcome)))
         rto->result = OBJECTIVE_UNKNOWN;
-    for (size_t i = 0; i < OBJECTIVE_COUNT; i++) { /* its check may know more than its threshold */
+    /* An objective's check may know more than its threshold. */
+    for (enum objective_kind i = 0; i < OBJECTIVE_COUNT; i++) {
         const enum check_result result =
             row->checks[i == OBJECTIVE_RTO ? CHECK_RECOVERY : CHECK_RPO].result;
         struct row_objective *objective = &row->objectives[i];

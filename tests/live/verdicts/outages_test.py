@@ -401,9 +401,10 @@ class Examples(Case):
         with Browser() as browser:
             browser.show(1280, 800)
             browser.open(str(self.folder / rows["dns"]["folder"] / "../report.html"))
-            self.assertEqual(
-                browser.run("return [...document.querySelectorAll('td.nowrap')].map(cell => cell.textContent)"),
-                [row["cells"][key] for row in rows.values() for key in ("result", *list(row["cells"])[1:-1])])
+            shown = browser.run("return [...document.querySelectorAll('td.nowrap')].map(cell => cell.textContent)")
+            self.assertEqual(list(filter(None, shown)), [
+                row["cells"][key] for row in rows.values() for key in dict.fromkeys(["result", *list(row["cells"])[1:]])
+                if row["cells"][key]])
             self.assertEqual(browser.text(".finding h2").split()[-1], "dns")
             for part in ".finding code", "#notes-tested dd:last-child":
                 self.assertLess(browser.run("return document.querySelector(arguments[0]).offsetTop", part), 780)

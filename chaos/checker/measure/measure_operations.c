@@ -149,10 +149,11 @@ static uint32_t count_contradicted(const struct outcome *outcome)
     numbers_sort(bad, bad_count);
     numbers_sort(good, good_count);
     operations_each(row, &outcome->evidence->operations) {
-        const uint64_t margin_ns = row->outcome == OPERATION_OK ? 0 : OPERATION_CLOCK_MARGIN_NS;
-        numbers_raise(&ends[numbers_below(bad, bad_count, numbers_since(margin_ns, row->start_ns))]
-                           [row->outcome == OPERATION_OK],
-                      row->end_ns + margin_ns);
+        /* The door's clock may put a write just before the operation that made it. */
+        const uint64_t start_ns = numbers_since(OPERATION_CLOCK_MARGIN_NS, row->start_ns);
+        const bool ok = row->outcome == OPERATION_OK;
+        numbers_raise(&ends[numbers_below(bad, bad_count, start_ns)][ok],
+                      row->end_ns + (ok ? 0 : OPERATION_CLOCK_MARGIN_NS));
     }
     for (uint32_t i = 0; i < bad_count; i++) {
         numbers_raise(&fails_ns, ends[i][0]);

@@ -140,9 +140,9 @@ static enum outcome_exit result_of_checkers(const struct outcome *outcome)
 static bool has_own_failure(const struct outcome *outcome)
 {
     for (uint32_t i = 0; i < outcome->finding_count; i++)
-        check_each_problem(problem, &outcome->findings[i]) if (problem->result == CHECK_FAILED &&
-                                                               !problem->waiver &&
-                                                               !problem->threshold) return true;
+        check_each_problem(problem, &outcome->findings[i])
+            if (problem->result == CHECK_FAILED && !problem->waiver && !problem->threshold)
+                return true;
     return false;
 }
 

@@ -175,7 +175,7 @@ static const struct comparison_column columns[] = {
     {"write_p99", "p99", .print = print_p99},
     {"runs", "Runs passed", .print = print_runs},
     {"result", "Result", print_result, .is_result = true},
-    {"checks", "Checks", .print = print_checks},
+    {"checks", "Checks", .print = print_checks, .wraps = true},
     {0}};
 
 const char *comparison_cell(const struct row *row, const struct comparison_column *column,

@@ -119,6 +119,7 @@ struct comparison_column {
     void (*print)(const struct row *row, struct buf *to); /* nothing: the cell is empty */
     bool (*is_needed)(const struct row *row); /* NULL: by any row whose cell is not empty */
     bool is_link, is_result;
+    bool wraps; /* on the page, because it holds a list */
 };
 /* Steps through the columns that some row needs. NULL begins and ends the walk. */
 const struct comparison_column *comparison_next_column(struct rows rows,

@@ -56,7 +56,8 @@ static void put_row(struct page *page, struct rows rows, const struct row *row, 
                      comparison_cell(row, column, &scratch));
     comparison_each_column(column, rows)
         if (!column->is_link && !column->is_result)
-            page_put(page, "<td class=\"nowrap\">%s</td>", comparison_cell(row, column, &scratch));
+            page_put(page, column->wraps ? "<td>%s</td>" : "<td class=\"nowrap\">%s</td>",
+                     comparison_cell(row, column, &scratch));
     page_put(page, "<td class=\"course\">");
     put_timeline(page, row);
     page_put(page, "</td></tr>\n");

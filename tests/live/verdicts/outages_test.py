@@ -401,7 +401,8 @@ class Examples(Case):
         with Browser() as browser:
             browser.show(1280, 800)
             browser.open(str(self.folder / rows["dns"]["folder"] / "../report.html"))
-            shown = browser.run("return [...document.querySelectorAll('td.nowrap')].map(cell => cell.textContent)")
+            shown = browser.run("return [...document.querySelectorAll('.outages td:not(.course)')]"
+                                ".map(cell => cell.textContent)")
             self.assertEqual(list(filter(None, shown)), [
                 row["cells"][key] for row in rows.values() for key in dict.fromkeys(["result", *list(row["cells"])[1:]])
                 if row["cells"][key]])

@@ -14,10 +14,12 @@ void check_failed(const char *expression, const char *file, int line)
 }
 
 #ifdef __SANITIZE_ADDRESS__
-/* In the preset asan, UBSan's checks of pointers trap. AddressSanitizer then prints the stack. */
+/* In the preset asan, UBSan's checks of pointers trap. AddressSanitizer then prints the stack.
+ * Its hook for the thread-local data of a loaded library misreads a block at some addresses, and
+ * the search for leaks then crashes. */
 const char *__asan_default_options(void);
 const char *__asan_default_options(void)
 {
-    return "handle_sigill=1:handle_sigtrap=1";
+    return "handle_sigill=1:handle_sigtrap=1:intercept_tls_get_addr=0";
 }
 #endif

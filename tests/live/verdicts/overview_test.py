@@ -18,7 +18,9 @@ from lib.cluster import DEADLINE, EUROPE, REGIONS, ROOT, TIDEMARK, USA, ApiError
 TITLE = "Q3 <img src=x> | [a](http://b.example) *c* @d 5% + é\n# e"
 HEADING = r"## Q3 \<img src=x\> \| \[a\](http\://b\.example) \*c\* @<!-- -->d 5% + é"
 PROGRAM = [sys.executable, "-B", f"{ROOT}/tests/live/programs/two_tables.py", "0.02", "5"]
-SCENARIO = {"name": "loss", "cluster": {"regions": REGIONS, "durability": "os"}, "workload": {"exec": PROGRAM},
+SCENARIO = {"name": "loss", "workload": {"exec": PROGRAM},
+            # The lag makes sure of a loss, and so of a chart, even if the failover time is unknown.
+            "cluster": {"regions": REGIONS, "durability": "os", "links": {"default": {"lag": "300ms"}}},
             "phases": [{"name": "before", "until": {"writes": 20}},
                        {"name": "loss", "for": "2s", "faults": [{"at": "0s", "do": "disk.wipe", "region": USA}]},
                        {"name": "after", "do": "heal-all", "for": "10m"}],

@@ -145,10 +145,13 @@ static void judge_name(struct check_finding *finding, uint8_t name)
                           .metric = METRIC_FAILOVER});
     }
     const struct recovery_failures last = found->figures.names[name].last_failures;
+    /* An overloaded machine may have caused those failures itself. */
+    const bool is_sure =
+        last.to_ns - last.from_ns > FAILING_NS && !evidence_missed_rate(outcome->evidence);
     /* A name that has never worked needs no second problem. */
     if (last.to_ns != 0 &&
         (finding->count == before || found->figures.names[name].counts[OPERATION_OK] > 0))
-        add(finding, last.to_ns - last.from_ns > FAILING_NS ? CHECK_FAILED : CHECK_UNKNOWN, text,
+        add(finding, is_sure ? CHECK_FAILED : CHECK_UNKNOWN, text,
             outcome_text(outcome, "The run ended while %s had been failing for %s.", text,
                          text_duration(last.to_ns - last.from_ns).text),
             FAILBACK_ADVICE);

@@ -14,7 +14,7 @@ from pathlib import Path
 from clients.lambda_test import HANDLERS, HEADERS, NODE_COMMAND, PYTHON_PATH, TARGET, Served
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, main
-from lib.drill import PASS, UNKNOWN, json_lines
+from lib.drill import PASS, SLOW, json_lines
 from lib.sdk_examples import ENVIRONMENT, INSTALLED, needs_sdks
 from lib.stacks import TABLES
 
@@ -82,7 +82,7 @@ class Python(Served):
         self.assertIn(segment["trace_id"][2:].replace("-", ""), list(traces.values())[::2])
 
     def test_a_handler_whose_retries_outlast_its_timeout_does_not_pass(self):
-        run = self.drill(UNKNOWN, 25) / "out/crash"
+        run = self.drill(SLOW, 25) / "out/crash"
         notes.one(notes.of_run(run), "no_recovery")
         self.assertIn("Task timed out after 2.00 seconds", (run / f"service-{EUROPE}.log").read_text())
 

@@ -41,7 +41,7 @@ class Project(unittest.TestCase):
 
     def has_eight_outages(self, names):
         """All three services let their health check read the table, and limit each call to a second or so."""
-        table, out = self.drill()
+        table, out = self.drill("--routing", "checkers=1")  # 15 in each of eight runs would overload two cores
         rows = {row["name"]: row for row in table["rows"] if row["began"]}
         self.assertEqual(len(rows), 8, table)
         for name in "crash", "destroyed", "hang", "dns", "lagging":

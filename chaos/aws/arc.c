@@ -18,40 +18,70 @@ static void *refuse_control(struct aws_call *call, const char *type, const json_
     return aws_refuse(call, type, "%s", message);
 }
 
-/* Also checks the caller's policy. NULL: the call is refused. */
-static const struct region_process *find_control(struct aws_call *call, const json_t *entry)
+struct control {
+    const char *name, *arn; /* the second may be NULL */
+    uint8_t region;
+    bool reversed;
+};
+
+/* With the user's own records, only their controls exist. The name is NULL if there is none. */
+static struct control control_of(const struct region_process *region)
+{
+    const struct hosted_zone *zone = region->cluster->config->service.settings.zone;
+    const struct route_check *own =
+        zone != NULL ? hosted_zone_control(zone, (uint8_t)region->index) : NULL;
+    if (instances_find(region) == NULL || (own == NULL && zone != NULL))
+        return (struct control){0};
+    return own != NULL ? (struct control){own->control, own->arn, own->region, own->reversed}
+                       : (struct control){region->name, NULL, (uint8_t)region->index, false};
+}
+
+/* Also checks the caller's policy. The name is NULL if the call is refused. */
+static struct control find_control(struct aws_call *call, const json_t *entry)
 {
     struct cluster *cluster = call->region->cluster;
     const char *arn = json_get_text_or(entry, "RoutingControlArn", ""), *end = strstr(arn, CONTROL);
     char *action cleanup(text_release) = text_new(SIGNING_NAME ":%s", call->operation->name);
+    struct buf advice cleanup(buf_deinit) = {0};
     if (*arn == 0 || strlen(arn) > ARN_BYTES_MAX)
-        return aws_refuse(call, NULL, "RoutingControlArn must be an ARN.");
-    if (!aws_allow(call, action, arn))
-        return NULL;
-    if (cluster->instances == NULL)
-        return aws_refuse(call, NULL, SERVICE_ABSENT);
-    cluster_each(region, cluster)
-        if (end != NULL && strcmp(end + strlen(CONTROL), region->name) == 0 &&
-            instances_control_state(region) != NULL)
-            return region;
-    return refuse_control(call, "ResourceNotFoundException", entry,
-                          "There is no such routing control. In Tidemark its ARN ends in " CONTROL
-                          "REGION, for a Region that has an instance of the service.");
+        aws_refuse(call, NULL, "RoutingControlArn must be an ARN.");
+    else if (aws_allow(call, action, arn) && cluster->instances == NULL)
+        aws_refuse(call, NULL, SERVICE_ABSENT);
+    if (call->error != NULL)
+        return (struct control){0};
+    end = end != NULL ? end + strlen(CONTROL) : "";
+    cluster_each(region, cluster) {
+        const struct control control = control_of(region);
+        if (control.name == NULL)
+            continue;
+        if (strcmp(end, control.name) == 0 || strcmp(end, region->name) == 0 ||
+            (control.arn != NULL && strcmp(arn, control.arn) == 0))
+            return control;
+        buf_printf(&advice, "%s" CONTROL "%s", advice.len > 0 ? " or " : "", control.name);
+    }
+    char *message cleanup(text_release) =
+        advice.len > 0
+            ? text_new("There is no such routing control. In Tidemark its ARN ends in %s.",
+                       buf_text(&advice))
+            : text_new("No record of the service has a check of a routing control.");
+    refuse_control(call, "ResourceNotFoundException", entry, message);
+    return (struct control){0};
 }
 
 /* Takes `more`. */
-static json_t *describe(const struct region_process *region, json_t *more)
+static json_t *describe(const struct aws_call *call, struct control control, json_t *more)
 {
-    json_t *control = json_pack("{s:s, s:s}", "RoutingControlName", region->name,
-                                "RoutingControlState", instances_control_state(region));
-    json_object_update_new(control, more);
-    return control;
+    const bool is_on = instances_routing(call->region->cluster->instances).on >> control.region & 1;
+    json_t *json = json_pack("{s:s, s:s}", "RoutingControlName", control.name,
+                             "RoutingControlState", is_on != control.reversed ? "On" : "Off");
+    json_object_update_new(json, more);
+    return json;
 }
 
 static json_t *get_state(struct aws_call *call)
 {
-    const struct region_process *region = find_control(call, call->body);
-    return region != NULL ? describe(region, json_incref(call->body)) : NULL;
+    const struct control control = find_control(call, call->body);
+    return control.name != NULL ? describe(call, control, json_incref(call->body)) : NULL;
 }
 
 static json_t *list_controls(struct aws_call *call)
@@ -63,12 +93,17 @@ static json_t *list_controls(struct aws_call *call)
     if (call->region->cluster->instances == NULL)
         return aws_refuse(call, NULL, SERVICE_ABSENT);
     json_t *all = json_array();
-    cluster_each(region, call->region->cluster)
-        if (instances_control_state(region) != NULL)
-            json_array_append_new(
-                all, describe(region, json_pack("{s:s++, s:s, s:s}", "RoutingControlArn", panel,
-                                                "/" CONTROL, region->name, "ControlPanelArn", panel,
-                                                "ControlPanelName", "tidemark")));
+    cluster_each(region, call->region->cluster) {
+        const struct control control = control_of(region);
+        if (control.name == NULL)
+            continue;
+        json_t *arn = control.arn != NULL ? json_string(control.arn)
+                                          : json_sprintf("%s/" CONTROL "%s", panel, control.name);
+        json_array_append_new(
+            all, describe(call, control,
+                          json_pack("{s:o, s:s, s:s}", "RoutingControlArn", arn, "ControlPanelArn",
+                                    panel, "ControlPanelName", "tidemark")));
+    }
     return aws_page(call, &paging, all);
 }
 
@@ -78,11 +113,11 @@ static json_t *update(struct aws_call *call, const json_t *entries)
     struct buf error cleanup(buf_deinit) = {0};
     uint8_t on = 0, off = 0;
     json_each(entry, entries) {
-        const struct region_process *region = find_control(call, entry);
-        if (region == NULL || !aws_check_word(call, entry, "RoutingControlState", "On Off"))
+        const struct control control = find_control(call, entry);
+        if (control.name == NULL || !aws_check_word(call, entry, "RoutingControlState", "On Off"))
             return NULL;
-        *(json_has_text(entry, "RoutingControlState", "On") ? &on : &off) |=
-            (uint8_t)(1u << region->index);
+        *(json_has_text(entry, "RoutingControlState", "On") != control.reversed ? &on : &off) |=
+            (uint8_t)(1u << control.region);
     }
     if ((on | off) == 0 || (on & off) != 0)
         return aws_refuse(call, NULL,

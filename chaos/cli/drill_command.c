@@ -11,6 +11,7 @@
 #include "chaos/run/run.h"
 #include "chaos/run/run_retention.h"
 #include "chaos/sandbox/sandbox.h"
+#include "chaos/scenario/hosted_zone.h"
 #include "chaos/workload/workload.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -60,6 +61,7 @@ static bool apply_options(struct drill_arguments *given, struct config *config, 
 {
     struct drill_plan *plan = &given->plan;
     config->realistic = (config->realistic || given->realistic) && !given->instant;
+    config->service.as_deployed = true;
     choose_sandbox(given, config);
     sources_override(&config->sources, &given->sources);
     config->pass_credentials |= given->pass_credentials;
@@ -79,10 +81,13 @@ static bool apply_options(struct drill_arguments *given, struct config *config, 
 
 /* ---- The run ---- */
 
-static bool find_lost(const char *name, const struct config *config, uint16_t *ret)
+static bool find_lost(struct drill_plan *plan, const struct config *config, uint16_t *ret)
 {
+    const struct hosted_zone *zone = config->service.settings.zone;
+    if (plan->chose_region && zone != NULL && hosted_zone_primary(zone) != ROUTE_NONE)
+        plan->region = region_id_name(config->regions[hosted_zone_primary(zone)]);
     struct buf names cleanup(buf_deinit) = {0};
-    *ret = region_id_find(bytes_text(name));
+    *ret = region_id_find(bytes_text(plan->region));
     if ((config_region_set(config) & home_region_bit(*ret)) != 0)
         return true;
     for (uint32_t i = 0; i < config->region_count; i++)
@@ -149,21 +154,18 @@ static bool check_thresholds(const struct drill_arguments *arguments, const stru
 }
 
 /* Until `settle` is over, a write in the Region that took over is no stray. */
-static void note_short_after(const struct drill_plan *plan, const struct config *config,
-                             uint16_t lost)
+static uint64_t find_longest_settle_ms(const struct config *config, uint16_t lost,
+                                       const char **ret_table)
 {
-    uint64_t after_ns;
-    check(value_time(bytes_text(plan->after), &after_ns));
+    uint64_t longest_ms = 0;
     json_each_member(table, set, config->homes) {
         if ((home_json_homes(set, config_region_set(config)) & home_region_bit(lost)) == 0 ||
-            after_ns / 1000000 >= home_json_settle_ms(set))
+            home_json_settle_ms(set) <= longest_ms)
             continue;
-        fprintf(stderr,
-                "note: --after %s is shorter than the `settle` of table %s (%g s), so misrouted "
-                "writes after the outage count as settling, and not as strays\n",
-                plan->after, table, (double)home_json_settle_ms(set) / 1e3);
-        return;
+        longest_ms = home_json_settle_ms(set);
+        *ret_table = table;
     }
+    return longest_ms;
 }
 
 static void note_unfilled_url(const struct drill_plan *plan, const struct config *config)
@@ -223,12 +225,20 @@ static char *thresholds_text_new(const struct drill_plan *plan, const char *name
     return xstrdup(buf_text(&words) + (words.len > 0));
 }
 
-static json_t *settings_of(const struct drill_plan *plan)
+static json_t *settings_of(const struct drill_plan *plan, const struct service_settings *service)
 {
     char *thresholds cleanup(text_release) = thresholds_text_new(plan, "failover");
-    return json_pack("{sO*,ss,ss,ss,ss,ss,so}", "tables", plan->table_names, "lose", plan->region,
-                     "before", plan->before, "for", plan->down, "after", plan->after, "thresholds",
-                     thresholds, "seed", json_sprintf("%llu", (unsigned long long)plan->seed));
+    const uint64_t overtime_ms = plan->times.overtime_ms;
+    return json_pack(
+        "{sO*,ss,ss,ss,so*,ss,ss*,ss*,ss,so}", "tables", plan->table_names, "lose", plan->region,
+        "before", plan->before, "for", plan->down, "for_at_most",
+        overtime_ms > 0
+            ? json_sprintf("%.15gs", (double)(drill_ms_of(plan->down) + overtime_ms) / 1e3)
+            : NULL,
+        "after", plan->after, "routing",
+        service->regions != 0 ? service_routing_name(service) : NULL, "runbook_delay",
+        plan->runbook.failover != NULL ? plan->runbook.delay : NULL, "thresholds", thresholds,
+        "seed", json_sprintf("%llu", (unsigned long long)plan->seed));
 }
 
 /* Prints `error` as a refusal. It is empty if the refusal has been printed already. */
@@ -238,6 +248,15 @@ static enum outcome_exit refuse_with(enum refusal refusal, struct buf *error)
         terminal_refuse(refusal, "%s", buf_text(error));
     buf_reset(error);
     return OUTCOME_HARNESS;
+}
+
+/* Whether runs side by side would use the same server outside their sandboxes. */
+static bool shares_servers(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < SERVICE_REGIONS_MAX; i++)
+        if (scenario->service.addresses[i] != NULL)
+            return true;
+    return scenario->cluster.allowed_ports.count > 0;
 }
 
 static enum outcome_exit play(struct drill_arguments *arguments, const struct scenario *scenario,
@@ -252,13 +271,13 @@ static enum outcome_exit play(struct drill_arguments *arguments, const struct sc
         arguments->out != NULL ? xstrdup(arguments->out) : run_retention_add("drill", error);
     if (directory == NULL)
         return refuse_with(REFUSAL_CANNOT_WRITE, error);
-    json_t *settings cleanup(json_release) = settings_of(&arguments->plan);
+    json_t *settings cleanup(json_release) = settings_of(&arguments->plan, &scenario->service);
     char *thresholds cleanup(text_release) = thresholds_text_new(&arguments->plan, "rto");
     const struct series_options series = {
         .outages = arguments->outages,
         .outage_count = arguments->outage_count,
         .repeat = (uint32_t)arguments->repeat,
-        .jobs = (uint32_t)arguments->jobs,
+        .jobs = arguments->jobs == 0 && shares_servers(scenario) ? 1 : (uint32_t)arguments->jobs,
         .seed = arguments->plan.seed,
         .write_scenario = write_scenario,
         .context = &arguments->plan,
@@ -268,7 +287,6 @@ static enum outcome_exit play(struct drill_arguments *arguments, const struct sc
         .thresholds = thresholds,
         .run_ns = drill_length_ns(&arguments->plan,
                                   outage_of(arguments->outages[arguments->outage_count - 1])),
-        .untested = arguments->warning,
         .waivers = arguments->plan.waivers,
         .directory = directory,
         .publish = arguments->publish,
@@ -290,9 +308,11 @@ static enum outcome_exit drill(struct drill_arguments *arguments, struct buf *er
     config.realistic = true;
     scenario_init(&scenario);
     if (!publish_prepare(&arguments->publish) || !read_settings(arguments, &config, error) ||
-        !apply_options(arguments, &config, error) || !find_lost(plan->region, &config, &lost))
+        !apply_options(arguments, &config, error) || !find_lost(plan, &config, &lost))
         return refuse_with(REFUSAL_BAD_SETTING, error);
-    drill_fit_times(plan, &config.service.settings);
+    const char *settling = NULL;
+    const uint64_t settle_ms = find_longest_settle_ms(&config, lost, &settling);
+    drill_fit_times(plan, &config.service.settings, settle_ms);
     plan->of_home = may_be_home(&config, lost);
     if (!plan->of_home && json_object_size(config.homes) > 0 &&
         config.service.settings.regions == 0) {
@@ -313,10 +333,14 @@ static enum outcome_exit drill(struct drill_arguments *arguments, struct buf *er
         !named_values_fill(&scenario, plan->values, error))
         return refuse_with(REFUSAL_BAD_SETTING, error);
     if (!arguments->print) {
-        note_short_after(plan, &config, lost);
+        if (drill_ms_of(plan->after) < settle_ms)
+            fprintf(
+                stderr,
+                "note: --after %s is shorter than the `settle` of table %s (%g s), so misrouted "
+                "writes after the outage count as settling, and not as strays\n",
+                plan->after, settling, (double)settle_ms / 1e3);
         note_unfilled_url(plan, &config);
         drill_note_short_outage(plan, &config.service.settings);
-        arguments->warning = drill_routing_warning_new(plan, &config.service);
         return play(arguments, &scenario, error);
     }
     for (uint32_t i = 1; i < arguments->outage_count; i++) {

@@ -31,9 +31,8 @@ struct drill_arguments {
     struct publish publish;
     const struct row_outage *outages[DRILL_OUTAGE_COUNT];
     uint32_t outage_count;
-    uint64_t jobs, repeat;
-    bool copies_cluster; /* its Regions, links and home rules are those of a running one */
-    char *warning;       /* of the default routing; may be NULL */
+    uint64_t jobs, repeat; /* jobs is 0 unless it is given */
+    bool copies_cluster;   /* its Regions, links and home rules are those of a running one */
     bool disk, print, json, quiet, instant, realistic, pass_credentials, sandbox, no_sandbox;
     bool accepts_no_sandbox;
 };

@@ -13,6 +13,7 @@
 #include "conflict/base/alloc.h"
 
 #define PROGRAM_KEY "exec"
+#define RUNBOOK_KEY "runbook"
 
 struct section_reader {
     struct reader reader;
@@ -63,8 +64,8 @@ static const struct option_row *find_row(const char *key, struct arena *arena)
 
 static void refuse_key(struct reader *reader, const struct node *node)
 {
-    const char *keys[OPTION_ROWS_MAX] = {PROGRAM_KEY};
-    uint32_t count = 1;
+    const char *keys[OPTION_ROWS_MAX] = {PROGRAM_KEY, RUNBOOK_KEY};
+    uint32_t count = 2;
     for (const struct option_row *row = drill_options; row->help != NULL; row++) {
         keys[count] = key_of(row, reader->arena);
         count += keys[count] != NULL;
@@ -182,6 +183,25 @@ static void read_program(struct section_reader *section, const struct node *node
         option_append(&section->arguments->plan.program, *word, strlen(*word));
 }
 
+/* Each of its keys has the option --runbook-KEY. */
+static void read_runbook(struct section_reader *section, const struct node *map)
+{
+    static const char *const keys[] = {"failover", "failback", "delay", "timeout"};
+    if (!reader_wants(&section->reader, map, NODE_MAP,
+                      "a mapping such as {failover: ./evacuate.sh}"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
+        char *name cleanup(text_release) = text_new(RUNBOOK_KEY "-%s", at->key);
+        const struct option_row *row = drill_options;
+        while (row->help != NULL && (row->name == NULL || strcmp(row->name, name) != 0))
+            row++;
+        if (row->help == NULL)
+            field_unknown(&section->reader, at, keys, array_len(keys));
+        else if (!section->arguments->file.given[row - drill_options])
+            take_value(section, row, at);
+    }
+}
+
 /* ---- The section ---- */
 
 static bool read_section(struct drill_arguments *arguments, struct buf *error)
@@ -198,7 +218,9 @@ static bool read_section(struct drill_arguments *arguments, struct buf *error)
     if (!reader_wants(&section.reader, file->section, NODE_MAP, "lines such as 'rto: 60s'"))
         return false;
     for (const struct node *at = file->section->first; at != NULL; at = at->next)
-        (strcmp(at->key, PROGRAM_KEY) == 0 ? read_program : read_option)(&section, at);
+        (strcmp(at->key, PROGRAM_KEY) == 0   ? read_program
+         : strcmp(at->key, RUNBOOK_KEY) == 0 ? read_runbook
+                                             : read_option)(&section, at);
     return section.reader.errors == 0;
 }
 
@@ -216,7 +238,7 @@ static bool check_top_level(struct drill_arguments *arguments, const struct node
         key.line = at->key_line;
         if (is_top_level(at->key))
             continue;
-        if (find_row(at->key, &file->arena) != NULL)
+        if (find_row(at->key, &file->arena) != NULL || strcmp(at->key, RUNBOOK_KEY) == 0)
             reader_fail(&reader, &key, "move this key into the section `drill`");
         else if (lacks_users && field_nearest(at->key, (const char *[]){"drill"}, 1) != NULL)
             reader_fail(&reader, &key, "there is no such key: did you mean 'drill'?");

@@ -44,27 +44,35 @@ const struct option_row drill_options[] = {
     {"allow-port", "[NAME:]PORT", "Let your service reach this port outside its sandbox",
      MEMBER(allowed_ports)},
     {"routing", "SETTING[,...]",
-     "template for the Route 53 settings of --tables, or route53 for the usual ones",
+     "quick moves users in 6 s (default: the records in --tables, or else route53)",
      MEMBER(routing)},
     {"rto", "TIME", "Your users must be served again within this time", THRESHOLD,
      .alias = "failover"},
     {"rpo", "TIME|'N writes'", "No lost write is older, or at most N are lost", THRESHOLD},
-    {"jobs", "N", "Run N outages at once (default: 1)", MEMBER(jobs), .low = 1,
-     .high = SERIES_JOBS_MAX, .initial = 1},
+    {"jobs", "N", "Run N outages at once (default: as many as fit)", MEMBER(jobs), .low = 1,
+     .high = SERIES_JOBS_MAX},
     {.help = "The outage:", .group = 2},
     {"outages", "all|A,B", "Try these outages, each on a cluster of its own",
      MEMBER(outage_names)},
-    {"lose", "REGION", "The Region that fails (default: the first)", MEMBER(plan.region)},
+    {"lose", "REGION", "The Region that fails (default: that of the primary record, or else the first)", MEMBER(plan.region)},
     {"disk", NULL, "With --lose and --for: the outage destroyed, in place of crash", MEMBER(disk)},
-    {"for", "TIME", "How long an outage lasts (default: 20s, or as long as your thresholds and the "
-     "routing need)", MEMBER(plan.down)},
+    {"for", "TIME", "How long an outage lasts (default: 20s, or as long as the routing needs. It "
+     "runs on to --rto while users have not recovered)", MEMBER(plan.down)},
     {"before", "TIME",
      "How long to wait before the outage (default: 5s). The wait begins with the first operation "
      "that succeeds, or the first write in that Region or of that home",
      MEMBER(plan.before)},
     {"after", "TIME",
-     "How long the program may go on afterwards (default: 15s, or as long as the routing needs)",
+     "How long the program may go on afterwards (default: until all users have been back for 15s)",
      MEMBER(plan.after)},
+    {"runbook-failover", "COMMAND", "A shell command that moves your users out of "
+     "$TIDEMARK_FAILED_REGION", MEMBER(plan.runbook.failover), .key = ""},
+    {"runbook-failback", "COMMAND", "One that brings them back after the outage",
+     MEMBER(plan.runbook.failback), .key = ""},
+    {"runbook-delay", "TIME", "How long after the outage's start and end they run (default: 0s)",
+     MEMBER(plan.runbook.delay), .key = ""},
+    {"runbook-timeout", "TIME", "How long each may take (default: 5m)", MEMBER(plan.runbook.timeout),
+     .key = ""},
     {.help = "The cluster:", .group = 3},
     {"items", "TABLE=PATH", "The items of such a table; repeatable", MEMBER(sources.items)},
     {"parameters", "NAME=VALUE", "A parameter of the templates; repeatable",
@@ -157,7 +165,8 @@ static const char *write_help(struct buf *to)
         to, "\nWith --request or a file's section `drill`, the default is all outages. `tidemark "
             "drill " USAGE_OF_ONE "` has the one outage crash.\n\n"
             "--service also takes REGION=URL, for an instance that you run yourself. --routing "
-            "also takes failover (default), nearest, manual and KEY=VALUE, such as ttl=5s or "
+            "also takes template, route53, failover, nearest, weighted, manual and KEY=VALUE, such "
+            "as ttl=5s or "
             "port=8080.\n\n"
             "A program works until it gets SIGTERM, and may report its operations in the file "
             "$TIDEMARK_OPERATIONS. Without --cluster or --tables, it "
@@ -255,6 +264,27 @@ static bool check_requests(const struct drill_plan *plan, struct buf *error)
            text_fail(error, "--rate: expected from 1 to %d requests a second", REQUEST_RATE_MAX);
 }
 
+static bool check_runbook(struct drill_plan *plan, struct buf *error)
+{
+    struct drill_runbook *runbook = &plan->runbook;
+    uint64_t ns;
+    if (runbook->failover == NULL && (runbook->failback || runbook->delay || runbook->timeout))
+        return text_fail(error, "a runbook needs its command `failover`, or --runbook-failover");
+    runbook->delay = runbook->delay != NULL ? runbook->delay : "0s";
+    runbook->timeout = runbook->timeout != NULL ? runbook->timeout : "5m";
+    if (!value_time(bytes_text(runbook->delay), &ns))
+        return text_fail(error, "--runbook-delay: expected a time, such as 30s");
+    if (runbook->failover != NULL && plan->down != NULL &&
+        drill_ms_of(plan->down) <= drill_ms_of(runbook->delay))
+        return text_fail(error, "--for: the outage must last longer than the runbook's delay");
+    if (runbook->failback != NULL && plan->after != NULL &&
+        drill_ms_of(plan->after) <= drill_ms_of(runbook->delay))
+        return text_fail(error, "--after: expected more than the runbook's delay");
+    return check_command("runbook-failover", runbook->failover, error) &&
+           check_command("runbook-failback", runbook->failback, error) &&
+           check_time("runbook-timeout", runbook->timeout, error);
+}
+
 static bool check_values(struct drill_arguments *arguments, struct buf *error)
 {
     struct drill_plan *plan = &arguments->plan;
@@ -271,7 +301,7 @@ static bool check_values(struct drill_arguments *arguments, struct buf *error)
            check_time("for", plan->down, error) && check_time("before", plan->before, error) &&
            check_time("after", plan->after, error) &&
            check_time("check-timeout", plan->check_timeout, error) &&
-           check_time("setup-timeout", plan->setup_timeout, error) &&
+           check_time("setup-timeout", plan->setup_timeout, error) && check_runbook(plan, error) &&
            read_waivers(arguments, error) && check_variables(arguments->variables, error) &&
            check_requests(plan, error);
 }
@@ -408,7 +438,6 @@ void drill_arguments_deinit(struct drill_arguments *arguments)
         json_decref(owned[i]);
     free(arguments->outage_names);
     free(arguments->routing);
-    free(arguments->warning);
     free(arguments->allowed_ports);
     free(arguments->replicate);
     sources_deinit(&arguments->sources);

@@ -150,6 +150,8 @@ struct aws_hooks {
     void (*notice)(struct region_process *region, enum region_notice notice);
 };
 
+struct route_alarm;
+
 struct cluster {
     struct loop *loop;
     const struct config *config;
@@ -187,6 +189,10 @@ struct cluster {
     struct instances *instances; /* chaos/service; NULL: the user has no service */
     void (*update_instances)(
         struct instances *instances); /* when a Region is killed, or changes its state */
+    /* Reads the metric for the health check of this index, and calls instances_note_metric. False:
+     * the Region does not serve. */
+    bool (*ask_metric)(struct region_process *region, const struct route_alarm *alarm,
+                       uint8_t index);
     struct aws_hooks *aws;            /* may be NULL */
     struct door_endpoints *endpoints; /* NULL: the front door is not open */
     void (*update_endpoint)(struct region_process *region, enum region_notice notice);

@@ -1789,7 +1789,7 @@ components:
           required: [url, policy, regions]
           properties:
             url: {type: string, description: "The load balancer, where users send their requests."}
-            policy: {type: string, enum: [failover, nearest, manual], description: How users are routed.}
+            policy: {type: string, enum: [failover, nearest, manual, weighted], description: How users are routed.}
             regions:
               type: array
               description: The Regions that have a copy.

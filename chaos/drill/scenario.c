@@ -7,13 +7,18 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/base/text/value.h"
 #include "chaos/scenario/engine.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
+#include "conflict/region_id.h"
 
-enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120 };
+enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120, UNTIL_LEAST_MS = 100 };
 #define COLD_START_MAX "15s" /* for which the outage waits */
+
+static bool has_strong(const struct drill_plan *plan)
+{
+    return plan->strong_regions >> region_id_find(bytes_text(plan->region)) & 1;
+}
 
 /* ---- Thresholds ---- */
 
@@ -75,7 +80,7 @@ static json_t *thresholds_of(const struct drill_plan *plan, const struct drill_o
     }
     /* These are of all tables, also with --judge. */
     if (!plan->no_failover &&
-        (moves || (outage->move == DRILL_STRONG_MUST_MOVE && plan->has_strong)))
+        (moves || (outage->move == DRILL_STRONG_MUST_MOVE && has_strong(plan))))
         json_object_set_new(thresholds, scenario_metric_name(METRIC_FAILED_OVER), json_true());
     json_object_set_new(thresholds, scenario_metric_name(METRIC_SURVIVED), json_true());
     return thresholds;
@@ -98,17 +103,27 @@ static json_t *expect_of(const struct drill_plan *plan, const struct drill_outag
 
 /* ---- Phases ---- */
 
-static uint64_t ns_of(const char *time)
+static json_t *time_of(uint64_t ms)
 {
-    uint64_t ns;
-    check(value_time(bytes_text(time), &ns));
-    return ns;
+    return json_sprintf("%.15gs", (double)ms / 1e3);
+}
+
+/* Nobody would leave a Region that still serves all its tables. */
+static struct drill_runbook runbook_of(const struct drill_plan *plan,
+                                       const struct drill_outage *outage)
+{
+    return outage->move != DRILL_STRONG_MUST_MOVE || has_strong(plan) ? plan->runbook
+                                                                      : (struct drill_runbook){0};
 }
 
 uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outage *outage)
 {
-    return ns_of(plan->before) + ns_of(plan->down) + ns_of(plan->after) +
-           (outage->earlier_fault != NULL ? EARLIER_S * ENGINE_SECOND_NS : 0);
+    const struct drill_runbook runbook = runbook_of(plan, outage);
+    const bool waits = runbook.failback != NULL && *plan->times.after.text != 0;
+    return (drill_ms_of(plan->before) + drill_ms_of(plan->down) + drill_ms_of(plan->after) +
+            (waits ? drill_ms_of(runbook.delay) : 0) +
+            (outage->earlier_fault != NULL ? EARLIER_S * 1000 : 0)) *
+           (ENGINE_SECOND_NS / 1000);
 }
 
 static json_t *start_of(const struct drill_plan *plan)
@@ -127,7 +142,7 @@ static json_t *before_of(const struct drill_plan *plan, uint64_t seed)
 {
     uint64_t shift_ms = (seed - 1) % 1000 * 618 % 1000;
     return shift_ms == 0 ? json_string(plan->before)
-                         : json_sprintf("%" PRIu64 "ms", ns_of(plan->before) / 1000000 + shift_ms);
+                         : json_sprintf("%" PRIu64 "ms", drill_ms_of(plan->before) + shift_ms);
 }
 
 /* Returns the condition that delays the outage, or NULL. A cold start that reached into the outage
@@ -176,11 +191,76 @@ static json_t *command_of(const char *text, json_t *words)
     return words != NULL ? json_incref(words) : json_string(text);
 }
 
+static const char next_phase[] = ",\n    ";
+
+/* Puts the phase, with a command of the runbook if there is one. Within a length that the user has
+ * given, the command must end in time. Otherwise `rest` is a phase of its own after the command,
+ * because the routing's time counts from there. Takes `phase` and `rest`. */
+static void put_with_command(const struct drill_plan *plan, json_t *phase, const char *command,
+                             const char *given_length, json_t *rest, struct buf *to)
+{
+    if (command != NULL) {
+        const uint64_t timeout_ms = drill_ms_of(plan->runbook.timeout);
+        const uint64_t left_ms = given_length != NULL
+                                     ? drill_ms_of(given_length) - drill_ms_of(plan->runbook.delay)
+                                     : timeout_ms;
+        json_object_update_new(phase,
+                               json_pack("{s:s, s:s, s:o, s:s}", "run", command, "run_delay",
+                                         plan->runbook.delay, "run_timeout",
+                                         time_of(left_ms < timeout_ms ? left_ms : timeout_ms),
+                                         "runbook", plan->region));
+    }
+    if (command == NULL || given_length != NULL)
+        json_object_update_missing_new(phase, steal(&rest));
+    put(next_phase, phase, to);
+    put(next_phase, rest, to);
+}
+
+static void put_loss(const struct drill_plan *plan, const struct drill_outage *outage,
+                     struct buf *to)
+{
+    const char *command = runbook_of(plan, outage).failover;
+    const char *given = *plan->times.down.text == 0 ? plan->down : NULL;
+    const uint64_t overtime_ms = plan->times.overtime_ms;
+    put_with_command(
+        plan, json_pack("{s:s, s:o}", "name", "loss", "faults", faults_of(plan, outage)), command,
+        given,
+        json_pack("{s:s, s:o, s:o*}", "name", "moving", "for",
+                  command != NULL && given == NULL
+                      ? time_of(drill_ms_of(plan->down) - drill_ms_of(plan->runbook.delay))
+                      : json_string(plan->down),
+                  "until",
+                  overtime_ms >= UNTIL_LEAST_MS
+                      ? json_pack("{s:b, s:o}", "recovered", true, "timeout", time_of(overtime_ms))
+                      : NULL),
+        to);
+}
+
+static void put_after(const struct drill_plan *plan, const struct drill_outage *outage,
+                      struct buf *to)
+{
+    const uint64_t early_ms = plan->times.early_ms >= UNTIL_LEAST_MS ? plan->times.early_ms : 0;
+    put_with_command(
+        plan, json_pack("{s:s, s:s}", "name", "after", "do", "heal-all"),
+        runbook_of(plan, outage).failback, *plan->times.after.text == 0 ? plan->after : NULL,
+        json_pack("{s:s, s:o, s:o*}", "name", "returning", "for",
+                  early_ms > 0 ? time_of(drill_ms_of(plan->after) - early_ms)
+                               : json_string(plan->after),
+                  "until",
+                  early_ms > 0 ? json_pack("{s:o, s:o}", "returned", time_of(DRILL_RETURNED_MS),
+                                           "timeout", time_of(early_ms))
+                               : NULL),
+        to);
+}
+
 void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
                           uint64_t seed, struct buf *to)
 {
-    static const char next_phase[] = ",\n    ";
-    uint64_t wall_s = drill_length_ns(plan, outage) / ENGINE_SECOND_NS + WALL_SPARE_S;
+    const bool has_runbook = plan->runbook.failover != NULL || plan->runbook.failback != NULL;
+    uint64_t wall_s =
+        drill_length_ns(plan, outage) / ENGINE_SECOND_NS + WALL_SPARE_S +
+        (plan->times.overtime_ms + (has_runbook ? 2 * drill_ms_of(plan->runbook.timeout) : 0)) /
+            1000;
     put("{\n  \"name\": ", json_string(outage->row.name), to);
     put(",\n  \"about\": ", json_string(outage->row.about), to);
     buf_printf(to, ",\n  \"seed\": %" PRIu64, seed);
@@ -210,12 +290,8 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
                       json_sprintf("%ds", EARLIER_S), "faults",
                       fault_of(outage->earlier_fault, plan->region, NULL)),
             to);
-    put(next_phase,
-        json_pack("{s:s, s:s, s:o}", "name", "loss", "for", plan->down, "faults",
-                  faults_of(plan, outage)),
-        to);
-    put(next_phase,
-        json_pack("{s:s, s:s, s:s}", "name", "after", "do", "heal-all", "for", plan->after), to);
+    put_loss(plan, outage, to);
+    put_after(plan, outage, to);
     put("\n  ],\n  \"expect\": ", expect_of(plan, outage), to);
     put(",\n  \"check\": ", command_of(plan->check, plan->check_words), to);
     put(",\n  \"check_timeout\": ", json_string(plan->check_timeout), to);

@@ -15,16 +15,19 @@
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/drill/outages.h"
+#include "chaos/drill/room.h"
 #include "chaos/drill/summary/git.h"
 #include "chaos/report/report.h"
 #include "chaos/run/named_values.h"
 #include "chaos/run/output.h"
 #include "chaos/run/output_guard.h"
+#include "chaos/run/run.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/base/check.h"
 
-enum { PROGRESS_MS = 10000 };
+enum { PROGRESS_MS = 10000, LOOK_MS = 500 };
 
 static const struct {
     const char *name;
@@ -42,7 +45,9 @@ struct job {
     char *folder, *log;
     struct process *process; /* NULL: it does not run */
     struct row row;
+    bool serves; /* its first request, or it has ended */
     bool finished;
+    bool repeated; /* after the machine's load had spoiled it */
 };
 
 struct series {
@@ -53,7 +58,10 @@ struct series {
     bool futile; /* a run has failed before its outage, as the later ones would */
     struct loop loop;
     struct signals signals;
-    uv_timer_t timer;
+    uv_timer_t timer, room_timer;
+    struct room room;
+    bool has_room;  /* for one more run, by a look since the last one began to serve */
+    json_t *causes; /* its keys are the codes of those that have been told */
     uint64_t began_ns;
     struct buf *error;
 };
@@ -84,6 +92,21 @@ static void on_timer(uv_timer_t *timer)
     tell(series, "running", buf_text(&names));
 }
 
+static void on_line(void *context, struct bytes line)
+{
+    const struct job *job = context;
+    if (!text_take_prefix(&line, RUN_CAUSE_LINE))
+        return;
+    char *code cleanup(text_release) = xstrndup((const char *)line.at, line.len);
+    char *text = strchr(code, ' ');
+    if (text == NULL)
+        return;
+    *text++ = 0;
+    if (json_object_get(job->series->causes, code) == NULL)
+        tell(job->series, job->name.text, text);
+    json_object_set_new_nocheck(job->series->causes, code, json_true());
+}
+
 /* ---- Runs ---- */
 
 static void start_jobs(struct series *series);
@@ -103,6 +126,7 @@ static void take_row(struct job *job, int code)
 {
     struct series *series = job->series;
     struct buf error cleanup(buf_deinit) = {0}; /* the run's log has the cause */
+    row_deinit(&job->row);
     bool read = row_read(job->folder, job->outage, NULL, &error, &job->row);
     if (read && (int)job->row.exit == code) {
         job->row.run = job->name.text;
@@ -121,6 +145,7 @@ static void on_exited(void *context, int code, int signal)
     struct job *job = context;
     struct series *series = job->series;
     job->process = NULL;
+    job->serves = true;
     series->running--;
     if (signal != 0)
         output_recover(job->folder);
@@ -132,12 +157,18 @@ static void on_exited(void *context, int code, int signal)
         loop_stop(&series->loop);
 }
 
+static void on_serving(void *job)
+{
+    ((struct job *)job)->serves = true;
+}
+
 static bool prepare(const struct job *job, const char *scenario, struct buf *error)
 {
     const struct series_options *options = job->series->options;
     struct buf text cleanup(buf_deinit) = {0};
     options->write_scenario(options->context, job->outage, job->seed, &text);
-    if (!output_guard_check(job->folder, OUTPUT_DRILL_RUN, NULL, error))
+    if (!output_guard_check(job->folder, OUTPUT_DRILL_RUN, NULL, error) ||
+        (job->repeated && !output_guard_clear(job->folder, OUTPUT_DRILL_RUN, error)))
         return false;
     if (!paths_make(job->folder, 0755) || !file_write(scenario, buf_view(&text)))
         return text_fail(error, "%s can't be written: %s", scenario, strerror(errno));
@@ -164,20 +195,54 @@ static bool start(struct job *job, struct buf *error)
     if (log >= 0)
         job->process = process_start(
             &series->loop, words.at, (const char *const *)environment.at,
-            &(struct process_events){.exited = on_exited, .context = job, .errors = log});
+            &(struct process_events){on_serving, on_exited, job, .errors = log, .line = on_line});
     return job->process != NULL ||
            text_fail(error, "the run in %s can't be started: %s", job->folder, strerror(errno));
 }
 
+/* Returns the run that may start now, or NULL. One that the machine's load has spoiled comes once
+ * more, alone. */
+static struct job *find_next(struct series *series)
+{
+    const uint32_t jobs = series->options->jobs;
+    if (series->started < series->count)
+        return series->running == 0 || series->running < jobs ||
+                       (series->has_room && series->running < SERIES_JOBS_MAX)
+                   ? &series->jobs[series->started]
+                   : NULL;
+    for (struct job *job = series->jobs; series->running == 0 && job < series->jobs + series->count;
+         job++)
+        if (job->finished && job->row.overloaded && !job->repeated)
+            return job;
+    return NULL;
+}
+
 static void start_jobs(struct series *series)
 {
-    while (!series->interrupted && !series->futile && series->error->len == 0 &&
-           series->started < series->count && series->running < series->options->jobs &&
-           start(&series->jobs[series->started], series->error)) {
-        const struct job *job = &series->jobs[series->started++];
+    for (struct job *job; !series->interrupted && !series->futile && series->error->len == 0 &&
+                          (job = find_next(series)) != NULL;) {
+        job->repeated = job->finished;
+        job->finished = false;
+        if (!start(job, series->error))
+            return;
+        series->started += !job->repeated;
         series->running++;
-        tell(series, job->name.text, job->outage->about);
+        series->has_room = false;
+        tell(series, job->name.text,
+             job->repeated ? "once more and alone, because the machine was overloaded"
+                           : job->outage->about);
     }
+}
+
+static void on_room_timer(uv_timer_t *timer)
+{
+    struct series *series = container_of(timer, struct series, room_timer);
+    if (series->started == series->count || series->running == 0)
+        return;
+    series->has_room =
+        room_look(&series->room, series->running) && series->jobs[series->started - 1].serves;
+    start_jobs(series);
+    series->has_room = false;
 }
 
 static void on_signal(void *context, int number)
@@ -194,14 +259,22 @@ static void on_signal(void *context, int number)
 static void run_jobs(struct series *series)
 {
     const struct series_options *options = series->options;
-    uint32_t rounds = (series->count + options->jobs - 1) / options->jobs;
+    const uint32_t jobs = options->jobs > 0 ? options->jobs : DRILL_OUTAGE_COUNT;
+    uint32_t rounds = (series->count + jobs - 1) / jobs;
     loop_init(&series->loop);
     signals_init(&series->signals, &series->loop, on_signal, series);
     check(uv_timer_init(&series->loop.uv, &series->timer) == 0);
     uv_timer_start(&series->timer, on_timer, PROGRESS_MS, PROGRESS_MS);
+    check(uv_timer_init(&series->loop.uv, &series->room_timer) == 0);
+    if (options->jobs == 0) {
+        room_init(&series->room);
+        uv_timer_start(&series->room_timer, on_room_timer, LOOK_MS, LOOK_MS);
+    }
     if (!options->quiet)
-        fprintf(stderr, "%s, %u at a time (--jobs): about %s\n",
-                text_counted(series->count, "run").text, rounds > 1 ? options->jobs : series->count,
+        fprintf(stderr, "%s, %s (--jobs): about %s\n", text_counted(series->count, "run").text,
+                options->jobs == 0
+                    ? "as many at a time as fit"
+                    : text_phrase("%u at a time", rounds > 1 ? jobs : series->count).text,
                 length_text(options->run_ns * rounds).text);
     start_jobs(series);
     if (series->running > 0)
@@ -209,6 +282,7 @@ static void run_jobs(struct series *series)
     if (!options->quiet)
         fputc('\n', stderr);
     uv_close((uv_handle_t *)&series->timer, NULL);
+    uv_close((uv_handle_t *)&series->room_timer, NULL);
     signals_close(&series->signals);
     loop_deinit(&series->loop);
     signals_hold();
@@ -255,7 +329,7 @@ static enum outcome_exit report(const struct series *series, const char *commit)
         &comparison,
         &(struct comparison_plan){options->scenario, options->thresholds, commit, options->repeat});
     comparison_conclude(&comparison, series->interrupted || series->error->len > 0,
-                        options->untested, options->waivers);
+                        options->waivers);
     bool written = comparison_publish(&comparison, &options->publish);
     for (size_t i = 0; i < array_len(files); i++) {
         char *path cleanup(text_release) = text_new("%s/%s", options->directory, files[i].name);
@@ -313,7 +387,7 @@ static enum outcome_exit run_all(const struct series_options *options, struct bu
 {
     char *commit cleanup(text_release) = git_describe_new();
     struct series series = {options, .count = options->outage_count * options->repeat,
-                            .began_ns = uv_hrtime(), .error = error};
+                            .causes = json_object(), .began_ns = uv_hrtime(), .error = error};
     enum outcome_exit exit = OUTCOME_HARNESS;
     series.jobs = xcalloc(series.count, sizeof(*series.jobs));
     for (uint32_t i = 0; i < series.count; i++) {
@@ -336,6 +410,7 @@ static enum outcome_exit run_all(const struct series_options *options, struct bu
         free(series.jobs[i].log);
     }
     free(series.jobs);
+    json_decref(series.causes);
     return exit;
 }
 

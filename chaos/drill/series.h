@@ -13,7 +13,8 @@ enum { SERIES_JOBS_MAX = 64 };
 
 struct series_options {
     const struct row_outage *const *outages;
-    uint32_t outage_count, repeat, jobs;
+    uint32_t outage_count, repeat;
+    uint32_t jobs; /* 0: each run starts when the last one serves, and the machine has room */
     uint64_t seed; /* of each outage's first run */
     void (*write_scenario)(void *context, const struct row_outage *outage, uint64_t seed,
                            struct buf *to);
@@ -23,7 +24,6 @@ struct series_options {
     json_t *settings; /* the drill's options as texts, with `lose`, `for` and perhaps `tables` */
     const char *thresholds; /* as options, for people */
     uint64_t run_ns;        /* about how long one run takes */
-    const char *untested;   /* a sentence for the summary; may be NULL */
     struct row_waivers waivers;
     const char *directory;
     struct publish publish;

@@ -85,13 +85,13 @@ static bool is_named(const json_t *names, const char *table)
 }
 
 /* Drops the home rules of strong tables, because the drill would wait in vain for their writes. */
-static void note_strong(const struct table_plans *plans, uint16_t lost, struct drill_plan *plan,
+static void note_strong(const struct table_plans *plans, struct drill_plan *plan,
                         struct config *config)
 {
     for (const struct table_plan *table = plans->first; table != NULL; table = table->next) {
-        plan->has_strong |= table->strong && has_replica(table, lost) &&
-                            !is_named(plan->no_failover_tables, table->name) &&
-                            (plan->only_tables == NULL || is_named(plan->only_tables, table->name));
+        if (table->strong && !is_named(plan->no_failover_tables, table->name) &&
+            (plan->only_tables == NULL || is_named(plan->only_tables, table->name)))
+            plan->strong_regions |= plan_regions(table);
         if (table->strong && json_object_del(config->homes, table->name) == 0)
             fprintf(stderr, "note: table %s is strong, so its home rules are left out\n",
                     table->name);
@@ -143,16 +143,16 @@ bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config
                                           .replicate = config->sources.replicate};
     if (!sources_read(&sources, &plans, &error))
         return drill_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
-    plan->files_have_routing = plans.has_routing;
     plan->table_names = name_tables(&plans);
     takes_regions &= plans.first != NULL;
     if (takes_regions && (plan->region == NULL || lost == REGION_ID_NONE))
         lost = plans.first->replicas[0].region;
+    plan->chose_region = plan->region == NULL;
     if (plan->region == NULL)
         plan->region = region_id_name(lost);
     if (takes_regions && !take_regions(&plans, lost, plan->table_names, config))
         return false;
-    note_strong(&plans, lost, plan, config);
+    note_strong(&plans, plan, config);
     fit_capacity(&plans, config);
     add_witnesses(&plans, config);
     terminal_print_lines(plans_summarize_notes(&plans));

@@ -1,88 +1,92 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Fits a drill's times to its thresholds and to its service's routing. An outage that ends before
- * the routing can move all users would show its own length as the failover time. */
+/* Fits a drill's times to its thresholds, its runbook and its service's routing. An outage that
+ * ends before the routing can move all users would show its own length as the failover time. */
 
 #include "chaos/drill/plan.h"
 
 #include <inttypes.h>
 
-#include "chaos/base/os/option.h"
-#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "conflict/base/check.h"
 
 #define MS_NS UINT64_C(1000000)
-enum { DOWN_DEFAULT_MS = 20000, DOWN_SPARE_MS = 5000, AFTER_DEFAULT_MS = 15000 };
+enum { DOWN_LEAST_MS = 20000, SPARE_MS = 5000 };
 
-/* Returns the longest threshold that the outage must outlast, or it could not be broken. */
-static uint64_t longest_wait_ms(const struct thresholds *thresholds)
+uint64_t drill_ms_of(const char *time)
 {
-    uint64_t longest_ns = 0, ns;
+    uint64_t ns;
+    check(value_time(bytes_text(time), &ns));
+    return ns / MS_NS;
+}
+
+static uint64_t longer(uint64_t a_ms, uint64_t b_ms)
+{
+    return a_ms > b_ms ? a_ms : b_ms;
+}
+
+static uint64_t beyond(uint64_t ms, uint64_t least_ms)
+{
+    return longer(ms, least_ms) - least_ms;
+}
+
+/* Returns the longest threshold that the outage must outlast, or it could not be broken: among
+ * those that the users' recovery settles, or among the others. */
+static uint64_t longest_wait_ms(const struct thresholds *thresholds, bool of_users)
+{
+    uint64_t longest_ms = 0, ns;
     for (uint32_t i = 0; i < thresholds->count; i++) {
-        enum scenario_metric metric = thresholds->at[i].metric;
+        const enum scenario_metric metric = thresholds->at[i].metric;
         if (scenario_metric_info(metric)->timing && metric != METRIC_FAILBACK &&
-            value_time(bytes_text(thresholds->at[i].value), &ns) && ns > longest_ns)
-            longest_ns = ns;
+            of_users == (metric == METRIC_FAILOVER || metric == METRIC_USER_OUTAGE ||
+                         metric == METRIC_ERROR_SPAN) &&
+            value_time(bytes_text(thresholds->at[i].value), &ns))
+            longest_ms = longer(longest_ms, ns / MS_NS + SPARE_MS);
     }
-    return longest_ns / MS_NS;
+    return longest_ms;
 }
 
-/* Returns the routing's longest move and a fifth more, in whole seconds. */
-static uint64_t room_for_move_ms(const struct service_settings *service)
+/* Returns the time and a fifth more, in whole seconds. */
+static uint64_t room_ms(uint64_t ns)
 {
-    return service->regions == 0 ? 0
-                                 : (service_move_ns(service) / MS_NS * 6 / 5 + 999) / 1000 * 1000;
+    return (ns / MS_NS * 6 / 5 + 999) / 1000 * 1000;
 }
 
-static struct phrase longer_of(uint64_t a_ms, uint64_t b_ms)
+static uint64_t needed_ns(const struct drill_plan *plan, const struct service_settings *service)
 {
-    return text_phrase("%.15gs", (double)(a_ms > b_ms ? a_ms : b_ms) / 1e3);
+    return (service->regions != 0 ? service_outage_ns(service) : 0) +
+           (plan->runbook.failover != NULL ? drill_ms_of(plan->runbook.delay) * MS_NS : 0);
 }
 
-void drill_fit_times(struct drill_plan *plan, const struct service_settings *service)
+void drill_fit_times(struct drill_plan *plan, const struct service_settings *service,
+                     uint64_t settle_ms)
 {
-    uint64_t move_ms = room_for_move_ms(service);
-    uint64_t wait_ms = longest_wait_ms(&plan->thresholds) + DOWN_SPARE_MS;
-    plan->default_down = longer_of(wait_ms > move_ms ? wait_ms : move_ms, DOWN_DEFAULT_MS);
-    plan->default_after = longer_of(move_ms, AFTER_DEFAULT_MS);
-    plan->down = plan->down != NULL ? plan->down : plan->default_down.text;
-    plan->after = plan->after != NULL ? plan->after : plan->default_after.text;
+    struct drill_times *times = &plan->times;
+    const uint64_t delay_ms = plan->runbook.failover != NULL ? drill_ms_of(plan->runbook.delay) : 0;
+    const uint64_t down_ms = longer(delay_ms + room_ms(needed_ns(plan, service) - delay_ms * MS_NS),
+                                    longer(longest_wait_ms(&plan->thresholds, false),
+                                           longer(DOWN_LEAST_MS, delay_ms + SPARE_MS)));
+    const uint64_t after_ms =
+        longer(service->regions != 0 ? room_ms(service_move_ns(service)) : 0, DRILL_RETURNED_MS);
+    if (plan->down == NULL) {
+        times->down = text_phrase("%.15gs", (double)down_ms / 1e3);
+        times->overtime_ms = beyond(longest_wait_ms(&plan->thresholds, true), down_ms);
+        plan->down = times->down.text;
+    }
+    if (plan->after == NULL) {
+        times->after = text_phrase("%.15gs", (double)after_ms / 1e3);
+        times->early_ms =
+            beyond(after_ms, longer(settle_ms > 0 ? settle_ms + SPARE_MS : 0, DRILL_RETURNED_MS));
+        plan->after = times->after.text;
+    }
 }
 
 void drill_note_short_outage(const struct drill_plan *plan, const struct service_settings *service)
 {
-    uint64_t down_ns;
-    check(value_time(bytes_text(plan->down), &down_ns));
-    if (service->regions != 0 && down_ns < service_move_ns(service))
+    const uint64_t ns = needed_ns(plan, service);
+    if (service->regions != 0 && drill_ms_of(plan->down) < ns / MS_NS)
         fprintf(stderr,
                 "note: the routing needs up to %g s to move all users, but the outage lasts %s: "
                 "use --for %" PRIu64 "s\n",
-                (double)service_move_ns(service) / 1e9, plan->down,
-                room_for_move_ms(service) / 1000);
-}
-
-static bool judges_time(const struct thresholds *thresholds)
-{
-    for (uint32_t i = 0; i < thresholds->count; i++)
-        if (scenario_metric_info(thresholds->at[i].metric)->timing)
-            return true;
-    return false;
-}
-
-char *drill_routing_warning_new(const struct drill_plan *plan, const struct config_service *service)
-{
-    const struct service_settings *quick = &service->settings, usual = service_with_route53(*quick);
-    if (quick->regions == 0 || !judges_time(&plan->thresholds))
-        return NULL;
-    json_each_member(key, ignored, service->mapping)
-        if (option_is_among(key, bytes_literal("preset|interval|threshold|ttl")))
-            return NULL;
-    return text_new("The thresholds are judged with the quick default routing, which moves all "
-                    "users within %g s. Route 53's usual settings would add up to %g s. %s",
-                    (double)service_move_ns(quick) / 1e9,
-                    (double)(service_move_ns(&usual) - service_move_ns(quick)) / 1e9,
-                    plan->files_have_routing
-                        ? "Your templates have their own routing: add --routing template."
-                        : "Add --routing route53, or --routing quick to keep the default.");
+                (double)ns / 1e9, plan->down, room_ms(ns) / 1000);
 }

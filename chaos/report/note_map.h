@@ -462,6 +462,50 @@ CAUSE(CAUSE_MOVED_LATE, "Users left {region} too late for your objective of {thr
       "more>.", "<Do not cache the health check's result: it still passed for {passing} of the "
       "outage. >Lower the DNS TTL (now {ttl}), the health check's interval (now {interval}), or "
       "its failure threshold (now {in_a_row}).")
+CAUSE(CAUSE_SWITCHED_LATE, "Users left {region} too late for your objective of {threshold}. Its "
+      "routing control was switched off after {detection}, and DNS caches took {caches} more.",
+      "Switch the control sooner, or lower the DNS TTL (now {ttl}).")
+CAUSE(CAUSE_ALARM_QUIET, "The health check {check} stayed healthy while requests in {region} "
+      "failed or hung, so no user moved to another Region.", "Make its alarm on {metric} fire for "
+      "these requests. A dead Region publishes no metrics, so treat missing data as breaching, or "
+      "set InsufficientDataHealthStatus to Unhealthy.")
+CAUSE(CAUSE_ALARM_RELAPSE, "The health check {check} became healthy again during the outage, so "
+      "users were sent back to {region}.", "Its alarm on {metric} gets no errors once the users "
+      "have left. Keep requests coming with a health check of an endpoint, and combine both in a "
+      "calculated check.")
+CAUSE(CAUSE_ALARM_LATE, "Users left {region} too late for your objective of {threshold}. The "
+      "health check {check} took {detection} to turn unhealthy<, and DNS caches took {caches} "
+      "more>.", "Give its alarm fewer or shorter periods, or lower the DNS TTL (now {ttl}).")
+#define FLAW(code, ...) CAUSE(CAUSE_ROUTE_##code, "{-region}<{-record}><{-check}>" __VA_ARGS__)
+FLAW(ONE_REGION, "{record} has no other record beside it that leads out of {region}, so Route 53 "
+     "cannot move any user.", "Add a record of the same name for another Region. If each Region "
+     "deploys the template, give each one's values with --parameters REGION:NAME=VALUE.")
+FLAW(UNCHECKED, "{record} has no health check, so Route 53 keeps its users in {region}.",
+     "Give it a health check of that Region's own endpoint.")
+FLAW(ALIAS, "The alias {record} does not evaluate its target's health, so Route 53 keeps its users "
+     "in {region}.", "Set its EvaluateTargetHealth to true.")
+FLAW(DISABLED, "The health check {check} is disabled, so Route 53 keeps the users of {record} in "
+     "{region}.", "Enable that check.")
+FLAW(INVERTED, "The health check {check} of {record} is inverted, so Route 53 sends users to "
+     "{region} while that Region fails.", "Remove Inverted from that check.")
+FLAW(WRONG_TARGET, "The health check {check} watches another Region than its record {record} leads "
+     "to, so the users stay in {region}.", "Let each record's check ask that record's own target.")
+FLAW(SAME_CHECK, "{record} uses {check}, like the record of {region}. So both are unhealthy "
+     "together, and Route 53 moves no user.", "Give each Region's record a health check of its own.")
+FLAW(SHARED_NAME, "The health check {check} of {record} asks the name that it routes. So it follows "
+     "the users, and cannot keep them out of {region}.",
+     "Let it ask a name that always leads to its own Region.")
+FLAW(NO_STAGE, "The path of the health check {check} names no stage of its API, so API Gateway "
+     "always answers it with 403, and {record} is never healthy.",
+     "Begin the check's path with the stage, as in /prod/health.")
+FLAW(CALCULATED, "The calculated check {check} of {record} stays healthy when {region} fails, "
+     "because enough of its children do.", "Raise its HealthThreshold.")
+FLAW(GATEWAY, "{record} only evaluates the health of API Gateway or Lambda itself, which stays green "
+     "while your service in {region} fails.", "Give it a health check of a path that reads your table.")
+FLAW(CONTROL, "The routing controls were not switched so that users could leave {region}<: {record} "
+     "follows {check}>.", "Name the command that switches them, with --runbook-failover "
+     "or the key `runbook`. It must switch the failed Region off, and a standby on.")
+#undef FLAW
 CAUSE(CAUSE_OUTAGE_SHORT, "Your health checks and DNS TTL need up to {needed} to move all users, "
       "but the outage lasted only {duration}.", "Make the outage longer than {needed}, with --for.")
 CAUSE(CAUSE_FAILED_ELSEWHERE, "Your service in {region} failed too, although the outage was in "

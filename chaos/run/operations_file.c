@@ -111,6 +111,18 @@ bool operations_file_has_success(struct run *run, uint64_t since_ns)
     return file->reader.last_success_ns > since_ns || file->log.unread.count > 0;
 }
 
+void operations_file_read(const struct run *run, struct operation_log *log)
+{
+    struct operation_reader reader = {log, clock_of(run, run->loop.mono_ns), run->mask,
+                                      .copy = NULL};
+    off_t size = 0;
+    if (run->operations.path == NULL)
+        return;
+    (void)feed(run, &size, INT64_MAX, &reader);
+    operation_reader_finish(&reader, run->loop.mono_ns);
+    operation_reader_deinit(&reader);
+}
+
 void operations_file_conclude(struct run *run)
 {
     const struct operations_file *file = &run->operations;

@@ -17,6 +17,10 @@
 #include "chaos/run/campaign/publish.h"
 
 #define RUN_SETUP_LOG_NAME "setup.log"
+/* A drill's run prints this line with the code and the text of a cause that is certain already. */
+#define RUN_CAUSE_LINE "early-cause "
+#define RUN_STEP_LOG_FORMAT                                                                        \
+    "step-%u.log" /* by the phase's number, because its name may be any text */
 #define RUN_CHECK_LOG_NAME "check.log"
 
 struct run_options {

@@ -54,7 +54,8 @@ enum run_stage {
 };
 
 /* The command of the current phase, or the user's set-up or check. */
-enum step_state { STEP_DONE, STEP_RUNNING, STEP_FAILED, STEP_STOPPED };
+/* STEP_JUDGED: a runbook has failed, which is a finding and does not end the run. */
+enum step_state { STEP_DONE, STEP_RUNNING, STEP_FAILED, STEP_JUDGED, STEP_STOPPED };
 struct step {
     enum step_state state;
     uint64_t since_ns; /* when it entered that state */
@@ -176,6 +177,8 @@ struct run {
     bool evidence_closed;
     bool entered; /* what the stage begins by a tick has begun */
     struct engine engine;
+    uint64_t next_calm_ns; /* when the operations are next read for `until: recovered` */
+    bool has_told_cause;
     bool stepping; /* its actions are being carried out */
     struct step step, setup, user_check;
     struct setup_calls setup_calls;
@@ -319,7 +322,12 @@ void run_search_for_ids(struct run *run, uint64_t slack_ns);
 void operations_file_look_for_ids(struct run *run);
 /* Reads the whole file into the evidence. Its operations replace those of the load balancer. */
 void operations_file_conclude(struct run *run);
+/* Fills an empty log with all that the program has reported so far. */
+void operations_file_read(const struct run *run, struct operation_log *log);
 void operations_file_deinit(struct operations_file *file);
+
+/* early_cause.c: prints a line for a drill, once. In other runs it does nothing. */
+void early_cause_tick(struct run *run);
 
 /* setup_check.c: aborts a drill whose set-up is wrong. In other runs it does nothing. */
 void setup_check_tick(struct run *run);

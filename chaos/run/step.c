@@ -11,14 +11,12 @@
 #include "chaos/base/text/text.h"
 #include "chaos/report/report.h"
 #include "chaos/run/run_internal.h"
+#include "chaos/workload/exec.h"
 #include "conflict/base/alloc.h"
-
-/* By the phase's number, because its name may be any text. */
-#define LOG_NAME "step-%u.log"
 
 static char *new_log_path(const struct run *run, uint32_t phase)
 {
-    return text_new("%s/" LOG_NAME, run->output.directory, phase + 1);
+    return text_new("%s/" RUN_STEP_LOG_FORMAT, run->output.directory, phase + 1);
 }
 
 static void enter(struct run *run, enum step_state state, const char *event_kind)
@@ -31,9 +29,19 @@ static void enter(struct run *run, enum step_state state, const char *event_kind
 
 static void fail(struct run *run, const char *reason)
 {
-    enter(run, STEP_FAILED, REPORT_STEP_FAILED);
-    run_abort(run, evidence_text(&run->evidence, "step %s %s; its output is in " LOG_NAME,
-                                 engine_phase(&run->engine)->name, reason, run->engine.phase + 1));
+    const struct scenario_phase *phase = engine_phase(&run->engine);
+    enter(run, phase->runbook != 0 ? STEP_JUDGED : STEP_FAILED, REPORT_STEP_FAILED);
+    if (phase->runbook != 0) {
+        evidence_event(&run->evidence, run->loop.mono_ns, SCENARIO_REGION_NONE,
+                       EVIDENCE_RUNBOOK_FAILED, "The runbook's %s %s.",
+                       phase->heal ? "failback" : "failover", reason);
+        if (run->step.alive)
+            program_supervisor_ask(&run->step.supervisor);
+        return;
+    }
+    run_abort(run,
+              evidence_text(&run->evidence, "step %s %s; its output is in " RUN_STEP_LOG_FORMAT,
+                            engine_phase(&run->engine)->name, reason, run->engine.phase + 1));
 }
 
 void step_remove_logs(const struct run *run)
@@ -45,12 +53,28 @@ void step_remove_logs(const struct run *run)
     }
 }
 
+/* A runbook's own Region is the surviving one, so that only its own choices lead it to the other.
+ */
+static void name_regions(const struct run *run, uint8_t failed, struct text_list *to)
+{
+    const struct scenario_cluster *cluster = &run->scenario->cluster;
+    const unsigned of_service = run->scenario->service.regions & ~(unsigned)failed;
+    const int other = __builtin_ctz(of_service != 0 ? of_service : ~(unsigned)failed);
+    const char *surviving = cluster->region[other < cluster->data_count ? other : 0].name;
+    text_list_add(to, "TIDEMARK_FAILED_REGION=%s", cluster->region[__builtin_ctz(failed)].name);
+    text_list_add(to, "TIDEMARK_SURVIVING_REGION=%s", surviving);
+    exec_place(to, surviving, NULL);
+}
+
 void step_begin(struct run *run)
 {
+    struct text_list variables cleanup(text_list_deinit) = {0};
+    if (engine_phase(&run->engine)->runbook != 0)
+        name_regions(run, engine_phase(&run->engine)->runbook, &variables);
     char *path cleanup(text_release) = new_log_path(run, run->engine.phase);
     enter(run, STEP_RUNNING, REPORT_STEP_BEGAN);
     run->step.alive = workload_start_command(run->workload, engine_phase(&run->engine)->run, path,
-                                             NULL, &run->step.supervisor);
+                                             &variables, &run->step.supervisor);
     if (!run->step.alive)
         fail(run, "could not be started");
 }
@@ -72,7 +96,9 @@ void step_tick(struct run *run)
         enter(run, STEP_DONE, REPORT_STEP_ENDED);
     } else if (elapsed_ns >= engine_phase(&run->engine)->run_timeout_ns) {
         double limit_s = (double)engine_phase(&run->engine)->run_timeout_ns / 1e9;
-        fail(run, text_phrase("exceeded its run_timeout of %g s", limit_s).text);
+        fail(run, text_phrase("exceeded its %stimeout of %g s",
+                              engine_phase(&run->engine)->runbook != 0 ? "" : "run_", limit_s)
+                      .text);
     }
 }
 

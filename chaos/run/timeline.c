@@ -2,13 +2,18 @@
 /* Connects the scenario's engine (chaos/scenario/engine.h) to real processes: collects its
  * observations, and carries out its actions. */
 
+#include <stdio.h>
+#include <unistd.h>
+
 #include "chaos/aws/host.h"
 #include "chaos/aws/lambda/lambda.h"
+#include "chaos/checker/recovery/calm.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/front_door/door_endpoint.h"
 #include "chaos/history/items.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/run/stop_if.h"
+#include "conflict/base/alloc.h"
 
 /* ---- Observing ---- */
 
@@ -25,6 +30,22 @@ static struct engine_faults observe_faults(struct run *run)
         faults.all_run &= region->state == REGION_RUNNING;
     }
     return faults;
+}
+
+/* Reads all operations so far, and so only now and then. A program's own come first, as they do for
+ * the judge. */
+static uint64_t find_calm(struct run *run)
+{
+    struct operation_log log cleanup(operation_log_deinit) = {0};
+    struct balancer_log events cleanup(balancer_log_deinit) = {0};
+    if (run->loop.mono_ns < run->next_calm_ns || run->evidence.fault_count == 0)
+        return UINT64_MAX;
+    run->next_calm_ns =
+        run->loop.mono_ns + RUN_SECOND_NS + (run->loop.mono_ns - run->engine.wait_ns) / 10;
+    operations_file_read(run, &log);
+    if (log.source == OPERATIONS_NONE)
+        instances_copy_logs(run->cluster.instances, 0, &events, &log);
+    return calm_since(&log, run->evidence.faults[0].from_ns);
 }
 
 /* A program has no history until the run is over, so the front door's counters stand in. */
@@ -45,8 +66,12 @@ static void observe_load(struct run *run, struct engine_load *ret)
     if (engine_awaits_homes(engine, run->loop.mono_ns))
         ret->homes_written =
             home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);
+    ret->returned = instances_routing(run->cluster.instances).has_returned &&
+                    !instances_are_starting(run->cluster.instances);
+    ret->calm_ns = engine_awaits_calm(engine, run->loop.mono_ns) ? find_calm(run) : UINT64_MAX;
     ret->program_ended = run->program_told;
-    ret->step_done = run->step.state == STEP_DONE;
+    ret->step_done =
+        run->step.state == STEP_DONE || (run->step.state == STEP_JUDGED && !run->step.alive);
     ret->drained =
         run->stage == STAGE_HEAL && !run->step.alive && instances_stopped(run->cluster.instances);
     stop_if_measure(&run->evidence, traffic, run->loop.mono_ns, ret);
@@ -119,6 +144,8 @@ static void act(void *context, const struct engine_action *action)
         progress_stage(run, evidence_text(&run->evidence, "phase %s", action->phase->name));
         workload_phase(run->workload, action->phase);
         requests_set_running(run, !action->phase->idle);
+        if (run->options->of_options && action->phase == &run->scenario->phases[1])
+            dprintf(STDOUT_FILENO, "ready\n"); /* the drill may start its next run */
         break;
     case ACTION_REST:
         requests_set_running(run, false);
@@ -228,6 +255,7 @@ void timeline_tick(struct run *run)
         struct workload_load load;
         program_tick(run);
         setup_check_tick(run);
+        early_cause_tick(run);
         workload_load(run->workload, &load);
         load_tick(&run->load, load, inject_active(run->inject) == 0 && !run->engine.healing);
     }

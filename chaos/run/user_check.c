@@ -75,10 +75,13 @@ static void start(struct run *run)
     char *path cleanup(text_release) = new_log_path(run);
     char *relative cleanup(text_release) = text_new("%s/" REPORT_LOST_NAME, run->output.directory);
     char *lost cleanup(text_release) = realpath(relative, NULL);
+    struct text_list variables cleanup(text_list_deinit) = {0};
+    if (lost != NULL)
+        text_list_add(&variables, "TIDEMARK_LOST=%s", lost);
     loop_update_time(&run->loop); /* judging may have taken long */
     run->user_check.since_ns = run->loop.mono_ns;
     run->user_check.alive = workload_start_command(run->workload, run->scenario->user_check, path,
-                                                   lost, &run->user_check.supervisor);
+                                                   &variables, &run->user_check.supervisor);
     if (!run->user_check.alive)
         finish(run, "could not be started");
 }

@@ -10,6 +10,7 @@
 #define SETTLE_MAX_NS (1800 * ENGINE_SECOND_NS) /* somebody may go on writing from outside */
 #define GROWING_NS (10 * ENGINE_SECOND_NS)
 #define GONE_NS (3 * ENGINE_SECOND_NS) /* a Region that has no table so long will get none */
+#define CALM_NS (10 * ENGINE_SECOND_NS)
 #define CONSUMERS_NS (20 * ENGINE_SECOND_NS)
 
 static bool has_program(const struct engine *engine)
@@ -111,7 +112,7 @@ static void begin_phase(struct engine *engine, const struct engine_input *input)
 {
     const struct scenario_phase *phase = engine_phase(engine);
     engine->next_fault = 0;
-    engine->phase_ns = engine->changed_ns = engine->now_ns;
+    engine->phase_ns = engine->changed_ns = engine->away_ns = engine->now_ns;
     engine->wait_ns = engine->now_ns + phase->for_ns;
     engine->phase_writes = count_writes(&phase->until, &input->load);
     engine->resting = phase->idle;
@@ -178,7 +179,8 @@ static const struct scenario_expect *find_stop(struct engine *engine, const doub
 /* Starts the phase's command once healing is over, and notes its end. */
 static void follow_step(struct engine *engine, const struct engine_load *load)
 {
-    if (engine->step_due && !engine->healing) {
+    if (engine->step_due && !engine->healing &&
+        engine->now_ns - engine->phase_ns >= engine_phase(engine)->run_delay_ns) {
         engine->step_due = false;
         engine->step_running = true;
         emit(engine, ACTION_RUN_STEP);
@@ -225,11 +227,23 @@ static void await_load(struct engine *engine, const struct engine_input *input)
         end_phases(engine, true);
 }
 
-/* Waits for the end of cold starts. It goes on at its timeout, because some services always have a
- * slow request open. */
-static void await_warmth(struct engine *engine, const struct engine_input *input)
+/* The longer users have failed, the longer they must be calm. A service that fails now and then
+ * would otherwise meet a calm stretch by chance. */
+static bool has_recovered(const struct engine *engine, uint64_t calm_ns)
 {
-    if (!input->load.cold || is_overdue(engine))
+    return calm_ns <= engine->now_ns &&
+           engine->now_ns - calm_ns >= CALM_NS + (engine->now_ns - engine->wait_ns) / 2;
+}
+
+/* Waits for the users' requests. It goes on at its timeout, because some services always have a
+ * slow request open, and users who do not recover or return are the checks' to judge. */
+static void await_users(struct engine *engine, const struct engine_input *input)
+{
+    const struct scenario_until *until = &engine_phase(engine)->until;
+    if (is_overdue(engine) || input->load.program_ended ||
+        (until->warm        ? !input->load.cold
+         : until->recovered ? has_recovered(engine, input->load.calm_ns)
+                            : engine->now_ns - engine->away_ns >= until->returned_ns))
         next_phase(engine, input, false);
 }
 
@@ -275,13 +289,15 @@ static void advance_phase(struct engine *engine, const struct engine_input *inpu
         input->replicas.as_of_ns >= engine->healed_ns)
         note_converged(engine);
     follow_step(engine, &input->load);
+    if (!input->load.returned)
+        engine->away_ns = engine->now_ns;
     bool waits = is_waiting(engine, engine->now_ns);
     if (!phase->has_until && (waits || is_program_done(engine, input)))
         next_phase(engine, input, false);
     else if (waits && (until->homes_written != 0 || until->served || until->writes != 0))
         await_load(engine, input);
-    else if (waits && until->warm)
-        await_warmth(engine, input);
+    else if (waits && (until->warm || until->recovered || until->returned_ns != 0))
+        await_users(engine, input);
     else if (waits)
         await_replicas(engine, input);
 }
@@ -387,6 +403,11 @@ bool engine_watches_replicas(const struct engine *engine, uint64_t now_ns)
 bool engine_awaits_homes(const struct engine *engine, uint64_t now_ns)
 {
     return is_waiting(engine, now_ns) && engine_phase(engine)->until.homes_written != 0;
+}
+
+bool engine_awaits_calm(const struct engine *engine, uint64_t now_ns)
+{
+    return is_waiting(engine, now_ns) && engine_phase(engine)->until.recovered;
 }
 
 static void tick(struct engine *engine, const struct engine_input *input)

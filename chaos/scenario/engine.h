@@ -47,9 +47,12 @@ struct engine_load {
     bool served;                    /* a user's operation has succeeded since `phase_ns` */
     enum engine_wait homes_written; /* likewise; needed only while engine_awaits_homes */
     bool cold;                      /* an open request to the service is over a second old */
+    bool returned; /* all users go where they went at first, and all instances run */
+    uint64_t
+        calm_ns; /* as of calm_since (checker/recovery/calm.h); only while engine_awaits_calm */
     bool program_ended;
-    bool step_done;                       /* the command of ACTION_RUN_STEP has succeeded */
-    bool drained;                         /* after ACTION_DRAIN: nothing sends requests any more */
+    bool step_done; /* the command of ACTION_RUN_STEP is over, and the run goes on */
+    bool drained;   /* after ACTION_DRAIN: nothing sends requests any more */
     double stop_if[SCENARIO_EXPECTS_MAX]; /* the value for each condition; NAN: none */
 };
 
@@ -116,6 +119,7 @@ struct engine {
     uint64_t phase_ns;          /* when it began */
     uint64_t phase_writes;      /* the count of writes then */
     uint64_t wait_ns;           /* when its `until` begins to count */
+    uint64_t away_ns;           /* when users were last seen not to have returned */
     bool step_due, step_running, resting;
     uint64_t changed_ns; /* an older view of the replicas may be from before a fault or a write */
     uint64_t holds_ns[SCENARIO_EXPECTS_MAX]; /* since when each stop_if holds; 0: it does not */
@@ -135,6 +139,7 @@ void engine_step(struct engine *engine, const struct engine_input *input);
 uint64_t engine_deadline(const struct engine *engine);
 bool engine_watches_replicas(const struct engine *engine, uint64_t now_ns);
 bool engine_awaits_homes(const struct engine *engine, uint64_t now_ns);
+bool engine_awaits_calm(const struct engine *engine, uint64_t now_ns);
 
 static inline const struct scenario_phase *engine_phase(const struct engine *engine)
 {

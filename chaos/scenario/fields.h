@@ -172,7 +172,9 @@ enum phase_key {
     PHASE_FAULTS,
     PHASE_RANDOM,
     PHASE_RUN,
-    PHASE_RUN_TIMEOUT
+    PHASE_RUN_TIMEOUT,
+    PHASE_RUN_DELAY,
+    PHASE_RUNBOOK
 };
 enum fault_key { FAULT_AT, FAULT_FOR, FAULT_ID, FAULT_DO };
 #define KEY_BIT(key) (UINT64_C(1) << (key))
@@ -215,6 +217,10 @@ void scenario_read_weights(struct reader *reader, const struct node *node, void 
 void scenario_read_cluster(struct reader *reader, const struct node *node, void *into);
 void scenario_read_workload(struct reader *reader, const struct node *node, void *into);
 void scenario_read_service(struct reader *reader, const struct node *node, void *into);
+/* hosted_zone_fields.c. `node` is the mapping `service`, whose other keys have been read. */
+void scenario_read_hosted_zone(struct reader *reader, const struct node *node);
+json_t *scenario_schema_records(void);
+json_t *scenario_schema_route_checks(void);
 void scenario_read_homes(struct reader *reader, const struct node *node, void *into);
 void scenario_read_phases(struct reader *reader, const struct node *node, void *into);
 void scenario_read_expect(struct reader *reader, const struct node *node, void *into);

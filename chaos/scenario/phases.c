@@ -58,10 +58,11 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         return;
     bool others =
         until->converged || until->caught_up || until->leaders || until->homes_written != 0;
-    if (!others && !until->served && !until->warm && until->writes == 0)
+    const int lenient = until->warm + until->recovered + (until->returned_ns != 0);
+    if (!others && !until->served && lenient == 0 && until->writes == 0)
         reader_fail(reader, node,
                     "nothing to wait for: expected converged, caught_up, leaders, served, warm, "
-                    "writes or homes_written");
+                    "recovered, returned, writes or homes_written");
     if (until->homes_written != 0 && (until->converged || until->caught_up))
         reader_fail(reader, node,
                     "clients rest while a phase waits for equal Regions: give homes_written a "
@@ -73,10 +74,13 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         reader_fail(reader, node, "give `served` a phase of its own");
     if (until->writes != 0 && (others || until->served))
         reader_fail(reader, node, "give `writes` a phase of its own");
-    if (until->warm && (others || until->served || until->writes != 0))
-        reader_fail(reader, node, "give `warm` a phase of its own");
-    if (until->warm && reader->scenario->service.regions == 0)
-        reader_fail(reader, node_find(node, "warm"), "this needs a `service`");
+    const char *key = until->warm ? "warm" : until->returned_ns != 0 ? "returned" : "recovered";
+    if (lenient > 0 && (lenient > 1 || others || until->served || until->writes != 0))
+        reader_fail(reader, node, "give `%s` a phase of its own", key);
+    if (lenient > until->recovered && reader->scenario->service.regions == 0)
+        reader_fail(reader, node_find(node, key), "this needs a `service`");
+    if (until->recovered && reader->scenario->workload.kind != SCENARIO_EXEC)
+        reader_fail(reader, node_find(node, "recovered"), "this needs a program (`kind: exec`)");
     if (until->served && reader->scenario->service.regions == 0)
         until->writes = 1; /* the program may report no operations */
     if (until->regions != 0 &&
@@ -164,6 +168,8 @@ static void read_phase(struct reader *reader, const struct node *node, struct sc
     bool has_step = node_find(node, "run") != NULL;
     if (!has_step && (given & KEY_BIT(PHASE_RUN_TIMEOUT)) != 0)
         reader_fail(reader, node_find(node, "run_timeout"), "the phase has no `run` to limit");
+    if (!has_step && (given & (KEY_BIT(PHASE_RUN_DELAY) | KEY_BIT(PHASE_RUNBOOK))) != 0)
+        reader_fail(reader, node, "`run_delay` and `runbook` need a `run`");
     if (!has_step && !phase->has_until && phase->for_ns == 0 && (bad & times) == 0)
         reader_fail(reader, node, "how long? give it `for` or `until`");
     if (phase->idle && phase->until.writes != 0)

@@ -308,6 +308,8 @@ struct scenario_until {
     bool leaders;          /* every group has a serving leader (strong mode) */
     bool served;           /* an operation succeeds in the phase, or `writes` is met */
     bool warm;             /* no request has been open for over a second; a timeout is no failure */
+    bool recovered;        /* the users' operations work again; a timeout is no failure */
+    uint64_t returned_ns;  /* all users have been back for so long; a timeout is no failure */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
     uint64_t writes;       /* so many are acknowledged in the phase */
     uint8_t regions;       /* bits: only their writes count; 0: all do */
@@ -334,7 +336,8 @@ struct scenario_phase {
     uint32_t fault_count;
     struct scenario_random random;
     const char *const *run; /* its step: a command like workload.exec; NULL: none */
-    uint64_t run_timeout_ns;
+    uint64_t run_timeout_ns, run_delay_ns;
+    uint8_t runbook; /* bits: the step belongs to the runbook for the failure of this Region */
 };
 
 enum scenario_class {

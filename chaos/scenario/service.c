@@ -4,6 +4,7 @@
 
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/fields.h"
+#include "chaos/scenario/hosted_zone.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -13,8 +14,11 @@
 enum { HOST_BYTES_MAX = 253 };
 _Static_assert((int)SERVICE_REGIONS_MAX == (int)SCENARIO_REGIONS_MAX, "a set of Regions is a byte");
 
-static const struct choice policies[] = {
-    {"failover", SERVICE_FAILOVER}, {"nearest", SERVICE_NEAREST}, {"manual", SERVICE_MANUAL}, {0}};
+static const struct choice policies[] = {{"failover", SERVICE_FAILOVER},
+                                         {"nearest", SERVICE_NEAREST},
+                                         {"manual", SERVICE_MANUAL},
+                                         {"weighted", SERVICE_WEIGHTED},
+                                         {0}};
 static const struct choice presets[] = {
     {"quick", SERVICE_QUICK}, {"route53", SERVICE_ROUTE53}, {"template", SERVICE_TEMPLATE}, {0}};
 static const struct service_settings route53 = {
@@ -77,6 +81,27 @@ static void read_exec(struct reader *reader, const struct node *node, void *into
     ((struct service_settings *)into)->exec = program.exec;
 }
 
+/* For keys that are read together, or that only the reader of templates needs. */
+static void read_later(struct reader *reader, const struct node *node, void *into)
+{
+    (void)reader, (void)node, (void)into;
+}
+
+static void read_places(struct reader *reader, const struct node *map, void *into)
+{
+    (void)into;
+    if (!reader_wants(reader, map, NODE_MAP, "lines such as 'eu.example.com: eu-west-1'"))
+        return;
+    for (const struct node *at = map->first; at != NULL; at = at->next)
+        if (at->text == NULL || region_id_find(bytes_text(at->text)) == REGION_ID_NONE)
+            reader_fail(reader, at, "expected a Region, such as eu-west-1");
+}
+
+static json_t *places_schema(void)
+{
+    return json_pack("{s:s, s:{s:s}}", "type", "object", "additionalProperties", "type", "string");
+}
+
 // clang-format off
 #define OF(member) .offset = offsetof(struct service_settings, member)
 #define TIME(member, least) .type = FIELD_TIME, OF(member), .min = (least), .max = SCENARIO_HOUR_NS
@@ -92,11 +117,19 @@ static const struct field fields[] = {
     {"health", FIELD_TEXT, OF(health), .min = 1, .max = 2048,
      .help = "The path of the health check; without one, the port must accept"},
     {"policy", FIELD_CHOICE, OF(policy), .choices = policies, .standard = "failover",
-     .help = "Users go to the first healthy Region, to their own, or to those that are on"},
+     .help = "Users go to the first healthy Region, to their own, to those that are on, or to all "
+             "healthy ones"},
     {"off", FIELD_REGIONS, OF(off), .help = "The Regions whose routing control begins off"},
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
      .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a "
-             "ttl of 60s. template first takes what it can from the files of `cluster.tables`"},
+             "ttl of 60s. template plays the records in the files of `cluster.tables`"},
+    {"name", FIELD_CUSTOM, .read = read_later, .help = "The name that users ask, if those files route several"},
+    {"places", FIELD_CUSTOM, .read = read_places, .schema = places_schema,
+     .help = "The Region of a host, a file or a resource, if those files do not tell it"},
+    {"records", FIELD_CUSTOM, .read = read_later, .schema = scenario_schema_records,
+     .help = "The records of Route 53 that route the users, in place of `policy`"},
+    {"checks", FIELD_CUSTOM, .read = read_later, .schema = scenario_schema_route_checks,
+     .help = "The health checks of these records"},
     {"interval", TIME(interval_ns, SECOND_NS / 100), .standard = "1s",
      .help = "The time from one health check to the next"},
     {"timeout", TIME(timeout_ns, SECOND_NS / 100),
@@ -129,9 +162,17 @@ static void fill_times(const struct node *node, struct service_settings *service
                                   : service->interval_ns;
 }
 
-static bool consists_of(const char *text, const char *characters)
+bool service_is_word(const char *text, const char *others)
 {
-    return text[strspn(text, characters)] == 0;
+    for (; *text != 0; text++)
+        if (strchr(LETTERS_AND_DIGITS, *text) == NULL && strchr(others, *text) == NULL)
+            return false;
+    return true;
+}
+
+bool service_is_path(const char *text)
+{
+    return *text == '/' && service_is_word(text, "-._~%!$&'()*+,;=:@/?");
 }
 
 void scenario_read_service(struct reader *reader, const struct node *node, void *into)
@@ -148,14 +189,14 @@ void scenario_read_service(struct reader *reader, const struct node *node, void 
     fill_times(node, service);
     if (service->timeout_ns > service->interval_ns)
         reader_fail(reader, node_find(node, "timeout"), "expected at most the interval");
-    if (service->health != NULL &&
-        (*service->health != '/' ||
-         !consists_of(service->health, LETTERS_AND_DIGITS "-._~%!$&'()*+,;=:@/?")))
+    if (service->health != NULL && !service_is_path(service->health))
         reader_fail(reader, node_find(node, "health"), "expected a URL's path, such as /health");
-    if (service->user_header != NULL && !consists_of(service->user_header, LETTERS_AND_DIGITS "-_"))
+    if (service->user_header != NULL && !service_is_word(service->user_header, "-_"))
         reader_fail(reader, node_find(node, "user_header"), "expected a name, such as x-user");
     if (service->port == 53 || service->port == 80 || service->port == 443)
         reader_fail(reader, node_find(node, "port"), "the sandbox itself uses 53, 80 and 443");
+    if (reader->errors == before && (service->regions != 0 || reader->lost))
+        scenario_read_hosted_zone(reader, node);
     if (reader->lost)
         return;
     if (service->port != 0 && !scenario->cluster.sandbox)
@@ -191,17 +232,21 @@ bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_co
 
 uint64_t service_move_ns(const struct service_settings *service)
 {
-    uint64_t detection_ns = service->threshold * service->interval_ns + service->timeout_ns;
-    return (service->policy != SERVICE_MANUAL ? detection_ns : 0) + service->ttl_ns +
-           (service->stragglers > 0 ? service->straggle_ns : 0);
+    struct hosted_zone zone;
+    hosted_zone_init(&zone, service);
+    return (service->policy != SERVICE_MANUAL ? hosted_zone_detection_ns(&zone) : 0) +
+           service->ttl_ns + (service->stragglers > 0 ? service->straggle_ns : 0);
 }
 
-struct service_settings service_with_route53(struct service_settings service)
+uint64_t service_outage_ns(const struct service_settings *service)
 {
-    service.interval_ns = route53.interval_ns;
-    service.timeout_ns = route53.timeout_ns;
-    service.ttl_ns = route53.ttl_ns;
-    return service;
+    const uint64_t relapse_ns = service->zone != NULL ? hosted_zone_relapse_ns(service->zone) : 0;
+    return service_move_ns(service) + (relapse_ns > 0 ? relapse_ns + service->ttl_ns : 0);
+}
+
+const char *service_routing_name(const struct service_settings *service)
+{
+    return presets[service->zone != NULL ? SERVICE_TEMPLATE : service->preset].name;
 }
 
 const char *service_policy_name(enum service_policy policy)

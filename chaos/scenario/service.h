@@ -22,7 +22,7 @@ enum { SERVICE_REGIONS_MAX = 8, SERVICE_CHECKERS_MAX = 64 };
     "a fixed port needs the sandbox, which gives each instance its own network: add --sandbox "    \
     "or `sandbox: true`"
 
-enum service_policy { SERVICE_FAILOVER, SERVICE_NEAREST, SERVICE_MANUAL };
+enum service_policy { SERVICE_FAILOVER, SERVICE_NEAREST, SERVICE_MANUAL, SERVICE_WEIGHTED };
 /* SERVICE_TEMPLATE has the defaults of SERVICE_ROUTE53, for what the files of tables lack. */
 enum service_preset { SERVICE_QUICK, SERVICE_ROUTE53, SERVICE_TEMPLATE };
 
@@ -34,6 +34,7 @@ struct service_settings {
     uint8_t off;                                /* whose routing control begins off */
     uint8_t policy;                             /* enum service_policy */
     uint8_t preset;                             /* enum service_preset */
+    const struct hosted_zone *zone;             /* of `records`; NULL: the policy makes one */
     const char *health;                         /* a path; NULL: the port must accept */
     const char *host;        /* of the users' requests; NULL: the load balancer's address */
     const char *user_header; /* NULL: each connection is a user */
@@ -51,8 +52,14 @@ bool service_read(struct bytes json, const uint16_t *regions, uint32_t region_co
                   struct arena *arena, struct buf *error, struct service_settings *ret);
 /* Returns the longest time from a Region's failure until the routing has moved its last user. */
 uint64_t service_move_ns(const struct service_settings *service);
-/* Returns the settings with the times and checkers of the preset route53. */
-struct service_settings service_with_route53(struct service_settings service);
+/* Returns how long an outage must last to show what the routing does: its move, and any return of
+ * the users to the failed Region. */
+uint64_t service_outage_ns(const struct service_settings *service);
+/* "quick", "route53", or "template" for any records. */
+const char *service_routing_name(const struct service_settings *service);
+bool service_is_path(const char *text);
+/* Whether the text has only letters, digits and these further characters. */
+bool service_is_word(const char *text, const char *others);
 const char *service_policy_name(enum service_policy policy);
 /* "policy" or "preset", if the word is one of their values; else NULL. */
 const char *service_key_of(const char *word);

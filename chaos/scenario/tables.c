@@ -483,6 +483,17 @@ static const struct field until_fields[] = {
      OF(scenario_until, warm),
      .standard = "false",
      .help = "No open request to the service is over a second old"},
+    {.key = "recovered",
+     .type = FIELD_BOOL,
+     OF(scenario_until, recovered),
+     .standard = "false",
+     .help = "The users' operations have worked for 10 s, and for half of this wait besides"},
+    {.key = "returned",
+     .type = FIELD_TIME,
+     OF(scenario_until, returned_ns),
+     .min = MS_NS,
+     .max = SCENARIO_HOUR_NS,
+     .help = "All users of the service have been back in their first Regions for so long"},
     {.key = "writes",
      .type = FIELD_WHOLE,
      OF(scenario_until, writes),
@@ -501,9 +512,10 @@ static const struct field until_fields[] = {
      .type = FIELD_TIME,
      OF(scenario_until, timeout_ns),
      .min = 100 * MS_NS,
-     .max = SCENARIO_HOUR_NS,
+     .max = 24 * SCENARIO_HOUR_NS,
      .standard = "60s",
-     .help = "The run fails when it takes longer. After a wait for `warm`, it goes on"},
+     .help =
+         "The run fails when it takes longer. After `warm`, `recovered` or `returned`, it goes on"},
 };
 const struct shape scenario_shape_until = {until_fields, array_len(until_fields)};
 
@@ -604,6 +616,17 @@ static const struct field phase_fields[] = {
                            .max = 24 * SCENARIO_HOUR_NS,
                            .standard = "5m",
                            .help = "A step that takes longer fails the run"},
+    [PHASE_RUN_DELAY] = {.key = "run_delay",
+                         .type = FIELD_TIME,
+                         OF(scenario_phase, run_delay_ns),
+                         .max = 24 * SCENARIO_HOUR_NS,
+                         .help = "The step starts so long after the phase has begun"},
+    [PHASE_RUNBOOK] = {.key = "runbook",
+                       .type = FIELD_REGIONS,
+                       OF(scenario_phase, runbook),
+                       .help =
+                           "The step is the runbook for this failed Region. If it fails, the check "
+                           "`recovery` does, and the run goes on"},
 };
 const struct shape scenario_shape_phase = {phase_fields, array_len(phase_fields)};
 

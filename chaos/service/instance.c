@@ -169,24 +169,24 @@ void instance_reap(struct instance *instance, int flags)
 
 /* ---- Its start ---- */
 
-struct client_request *instance_ask(struct instance *instance, uint64_t timeout_ns,
+struct client_request *instance_ask(struct instance *instance, const struct route_check *check,
                                     void (*done)(void *context, const struct http_answer *response),
                                     void *context)
 {
-    const char *path = instance->instances->quiet ? NULL : instance->instances->settings->health;
-    const char *host = instance->instances->settings->host;
+    const char *host = check->host != NULL ? check->host : instance->instances->settings->host;
     const struct http_header headers[] = {
         {bytes_literal("host"),
          bytes_text(host != NULL ? host : instance->instances->url + strlen("http://"))},
         {bytes_literal("user-agent"), bytes_literal("tidemark-health-check")}};
     const struct client_call call = {.method = bytes_literal("GET"),
-                                     .path = bytes_text(path != NULL ? path : "/"),
+                                     .path = bytes_text(check->path),
                                      .headers = headers,
                                      .header_count = array_len(headers),
-                                     .timeout_ms = timeout_ns / INSTANCES_MS_NS,
+                                     .timeout_ms = check->timeout_ns / INSTANCES_MS_NS,
                                      .own_connection = true,
-                                     .status_only = true,
-                                     .connect_only = path == NULL};
+                                     .status_only = check->search == NULL,
+                                     .connect_only =
+                                         instance->instances->quiet || check->type == ROUTE_TCP};
     return client_send(instance->client, &call, done, context);
 }
 
@@ -213,8 +213,10 @@ static void on_start_timer(uv_timer_t *timer)
     const char *hint = instance->external || instance->instances->settings->port != 0
                            ? ""
                            : "; it must listen on $PORT, or on the port of its setting `port`";
+    struct route_check probe = route_check_of(instance->instances->settings, ROUTE_NONE);
+    probe.timeout_ns = instance->probe_timeout_ns;
     if (instance->probe == NULL)
-        instance->probe = instance_ask(instance, instance->probe_timeout_ns, on_probed, instance);
+        instance->probe = instance_ask(instance, &probe, on_probed, instance);
     if (ns >= limit_ns) {
         fail(instance, text_new("did not answer at %s within its start_timeout of %g s%s",
                                 instance->address, (double)limit_ns / 1e9, hint));

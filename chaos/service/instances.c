@@ -13,6 +13,18 @@
 
 enum { STOP_GRACE_MS = 5000 };
 
+uint64_t instances_now(struct instances *instances)
+{
+    loop_update_time(instances->loop);
+    return instances->loop->mono_ns;
+}
+
+uint64_t instances_ms_until(struct instances *instances, uint64_t at_ns)
+{
+    uint64_t now_ns = instances_now(instances);
+    return at_ns <= now_ns ? 0 : (at_ns - now_ns) / INSTANCES_MS_NS + 1;
+}
+
 struct instance *instances_find(const struct region_process *region)
 {
     struct instances *instances = region->cluster->instances;
@@ -258,7 +270,6 @@ bool instances_open(const struct instances_config *config, struct buf *error)
                              instances->url);
         }
         check(uv_timer_init(&instances->loop->uv, &instance->start_timer) == 0);
-        check(uv_timer_init(&instances->loop->uv, &instance->check_timer) == 0);
         instances->count++;
     }
     return true;
@@ -279,7 +290,7 @@ void instances_reset(struct instances *instances)
         return;
     instances->stage = INSTANCES_IDLE;
     instances->quiet = false;
-    balancer_end_checks(instances);
+    health_checks_end(instances);
     balancer_log_deinit(&instances->log);
     operation_log_deinit(&instances->operations);
     buf_deinit(&instances->name);
@@ -312,7 +323,7 @@ void instances_stop(struct instances *instances)
         return;
     bool again = instances->stage == INSTANCES_STOPPING;
     instances->stage = INSTANCES_STOPPING;
-    balancer_end_checks(instances);
+    health_checks_end(instances);
     instances_each(instance, instances) {
         if (again || !instance->runs || instance->state != INSTANCE_RUNNING)
             instance_kill(instance);
@@ -338,7 +349,7 @@ static void on_closed(uv_handle_t *handle)
         free(instances);
 }
 
-static void close_handle(struct instances *instances, void *handle)
+void instances_close_handle(struct instances *instances, void *handle)
 {
     instances->closing++;
     uv_handle_set_data(handle, instances);
@@ -354,12 +365,12 @@ void instances_close(struct instances *instances)
     relay_close(instances->relay);
     instances_each(instance, instances) {
         instance_deinit(instance);
-        close_handle(instances, &instance->start_timer);
-        close_handle(instances, &instance->check_timer);
+        instances_close_handle(instances, &instance->start_timer);
     }
+    health_checks_close(instances);
     text_list_deinit(&instances->environment);
     instances->config.cluster->instances = NULL;
-    close_handle(instances, &instances->child);
-    close_handle(instances, &instances->stop_timer);
-    close_handle(instances, &instances->routing_timer);
+    instances_close_handle(instances, &instances->child);
+    instances_close_handle(instances, &instances->stop_timer);
+    instances_close_handle(instances, &instances->routing_timer);
 }

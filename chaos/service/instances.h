@@ -15,6 +15,7 @@
 #include "chaos/history/attempts.h"
 #include "chaos/history/balancer_log.h"
 #include "chaos/history/operations/operation_log.h"
+#include "chaos/scenario/hosted_zone.h"
 #include "net/relay/relay.h"
 
 struct exec_cluster;
@@ -43,17 +44,15 @@ struct instance {
     char *log;
     off_t log_from;
     uint64_t started_ns, told_ns, probe_timeout_ns;
-    uv_timer_t start_timer, check_timer;
+    uv_timer_t start_timer;
     struct client *client;
     struct client_request *probe;
 
-    /* load_balancer.c */
-    struct health_check {
-        struct instance *instance;
-        struct client_request *request; /* NULL: this checker waits for its turn */
-    } checks[SERVICE_CHECKERS_MAX];
-    uint32_t next_checker;
-    uint64_t check_due_ns;
+    /* load_balancer.c, health_checks.c */
+    struct instance_trouble {       /* since the first of its users' bad requests in a row */
+        uint64_t first_ns, last_ns; /* of those requests; 0: there was none */
+        uint64_t passed_checks, failed_checks;
+    } trouble;
     bool failing; /* its last check, unless its state has changed since */
 };
 
@@ -103,6 +102,8 @@ void instances_note_leftovers(const struct region_process *region, json_t *notes
 /* Sets the routing controls of these Regions together. Unless `unsafe`, one Region must stay on. */
 bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off, bool unsafe,
                             const char *command, struct buf *error);
+/* Takes the reply to cluster->ask_metric for the check of this index. NAN: there are no data. */
+void instances_note_metric(struct instances *instances, uint8_t index, double value);
 /* While they are quiet, health checks only connect, and so cause no request to DynamoDB. */
 void instances_set_quiet(struct instances *instances, bool quiet);
 
@@ -125,8 +126,11 @@ void instances_turn_away(struct instances *instances, uint64_t user, struct byte
 void instances_copy_logs(struct instances *instances, uint64_t since_ns, struct balancer_log *log,
                          struct operation_log *operations);
 
-/* The Region's routing control: "On" or "Off". NULL: it has no instance. The cluster has a service.
- */
-const char *instances_control_state(const struct region_process *region);
+struct instances_routing { /* all zero without a service */
+    const struct hosted_zone *zone;
+    uint8_t healthy, on;
+    bool has_returned; /* all users go where they went at first */
+};
+struct instances_routing instances_routing(const struct instances *instances);
 
 #endif

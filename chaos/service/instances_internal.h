@@ -3,15 +3,32 @@
 #define SERVICE_INSTANCES_INTERNAL_H
 
 /* instances.c starts and stops the whole service, and instance.c the process of one instance.
- * load_balancer.c has the users' requests, the health checks and the routing controls. */
+ * load_balancer.c has the users' requests and the routing controls, and health_checks.c the checks.
+ */
 
 #include "chaos/base/text/text.h"
+#include "chaos/service/alarm_check.h"
 #include "chaos/service/instances.h"
 #include "chaos/service/routing.h"
 
 #define INSTANCES_MS_NS UINT64_C(1000000)
 
 enum instances_stage { INSTANCES_IDLE, INSTANCES_STARTING, INSTANCES_SERVING, INSTANCES_STOPPING };
+
+struct health_check { /* has the index of its settings in the hosted zone */
+    struct instances *instances;
+    uv_timer_t timer;
+    uint64_t due_ns;
+    uint32_t next_checker;
+    struct health_checker {
+        struct health_check *check;
+        struct instance *asked;
+        struct client_request *request; /* NULL: it waits for its turn */
+        uint64_t sent_ns;
+        bool only_connects;
+    } checkers[SERVICE_CHECKERS_MAX];
+    struct alarm_check *alarm; /* NULL: it is of another type */
+};
 
 struct instances {
     struct instances_config config;
@@ -29,6 +46,8 @@ struct instances {
     struct relay *relay;
     char url[ADDRESS_MAX + 8];
     struct routing routing;
+    struct health_check checks[ROUTE_CHECKS_MAX];
+    bool has_latency;  /* some record has that policy */
     uint8_t logged[4]; /* the sets of Regions that the log has as healthy, on, routed and up */
     bool quiet;
     struct balancer_log log;
@@ -52,7 +71,12 @@ static inline uint8_t instance_index(const struct instance *instance)
     return (uint8_t)instance->region->index;
 }
 
-/* instances.c: tells the user, and notes the first line as an event. */
+/* instances.c */
+uint64_t instances_now(struct instances *instances);
+uint64_t instances_ms_until(struct instances *instances, uint64_t at_ns);
+/* The last handle that closes frees the instances. */
+void instances_close_handle(struct instances *instances, void *handle);
+/* Tells the user, and notes the first line as an event. */
 void instance_tell(const struct instance *instance, const char *text);
 
 /* instance.c */
@@ -62,8 +86,8 @@ void instance_update(struct instance *instance);
 void instance_kill(struct instance *instance);
 /* Notes the end of its process, if it has ended. `flags` are those of waitpid. */
 void instance_reap(struct instance *instance, int flags);
-/* Asks the health check's path, or else only connects. */
-struct client_request *instance_ask(struct instance *instance, uint64_t timeout_ns,
+/* Requests the check's path, or only connects. */
+struct client_request *instance_ask(struct instance *instance, const struct route_check *check,
                                     void (*done)(void *context, const struct http_answer *response),
                                     void *context);
 
@@ -71,9 +95,16 @@ struct client_request *instance_ask(struct instance *instance, uint64_t timeout_
 bool balancer_open(struct instances *instances, struct buf *error);
 /* Empties both logs, makes all Regions healthy, and begins the checks. */
 void balancer_begin(struct instances *instances);
-void balancer_end_checks(struct instances *instances);
 /* Applies the routing controls, and logs what has changed. */
 void balancer_update(struct instances *instances);
 void balancer_note(struct instance *instance, enum balancer_kind kind);
+
+/* health_checks.c */
+void health_checks_init(struct instances *instances);
+void health_checks_close(struct instances *instances);
+void health_checks_begin(struct instances *instances);
+void health_checks_end(struct instances *instances);
+/* Counts a request in the metrics of alarms. Status 0: it got no response. */
+void health_checks_note_response(const struct instance *instance, int status, uint64_t ns);
 
 #endif

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The load balancer: the one port of a service's users. It gives the model of routing.h its health
- * checks and routing controls, sends each request where the model says, and logs what came of it.
+/* The load balancer: the one port of a service's users. It gives the model of routing.h its
+ * routing controls, sends each request where the model says, and logs what came of it.
  */
 
 #include "chaos/base/text/mask.h"
@@ -19,26 +19,15 @@
 /* The note of a connection is its user's home, or one of these two. */
 enum { NAMED_USER = ROUTING_NO_HOME + 1, SENDER_USER };
 enum { USER_DIGITS_MAX = 9 };
-enum { PORT_OFFSET = 80 }; /* from the front door's */
+enum { PORT_OFFSET = 80 };                    /* from the front door's */
+#define TROUBLE_PAUSE_NS UINT64_C(5000000000) /* without a bad request, ends a row of them */
 #define SILENCE_SLACK_NS UINT64_C(100000000)
-
-static uint64_t now_of(struct instances *instances)
-{
-    loop_update_time(instances->loop);
-    return instances->loop->mono_ns;
-}
-
-static uint64_t ms_until(struct instances *instances, uint64_t at_ns)
-{
-    uint64_t now_ns = now_of(instances);
-    return at_ns <= now_ns ? 0 : (at_ns - now_ns) / INSTANCES_MS_NS + 1;
-}
 
 /* ---- Changes ---- */
 
 void balancer_note(struct instance *instance, enum balancer_kind kind)
 {
-    uint64_t now_ns = now_of(instance->instances);
+    uint64_t now_ns = instances_now(instance->instances);
     balancer_log_add(&instance->instances->log, kind, instance_index(instance), now_ns);
 }
 
@@ -80,22 +69,23 @@ void balancer_update(struct instances *instances)
     uint8_t on = 0;
     instances_each(instance, instances)
         on |= (uint8_t)((!instance->off && !instance->held_off) << instance_index(instance));
-    routing_set_controls(&instances->routing, on, now_of(instances));
+    routing_set_controls(&instances->routing, on, instances_now(instances));
     if (instances->stage != INSTANCES_SERVING)
         return;
     instances_each(instance, instances)
         log_changes(instance, false);
     if (instances->routing.deadline_ns != UINT64_MAX)
         uv_timer_start(&instances->routing_timer, on_routing_timer,
-                       ms_until(instances, instances->routing.deadline_ns), 0);
+                       instances_ms_until(instances, instances->routing.deadline_ns), 0);
 }
 
-const char *instances_control_state(const struct region_process *region)
+struct instances_routing instances_routing(const struct instances *instances)
 {
-    const struct instances *instances = region->cluster->instances;
-    if (region->index >= instances->count)
-        return NULL;
-    return instances->routing.on >> region->index & 1 ? "On" : "Off";
+    if (instances == NULL)
+        return (struct instances_routing){0};
+    const struct routing *routing = &instances->routing;
+    return (struct instances_routing){&routing->zone, routing->healthy, routing->on,
+                                      routing_has_returned(routing)};
 }
 
 bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off, bool unsafe,
@@ -121,84 +111,20 @@ bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off
     return true;
 }
 
-/* ---- Health checks ---- */
-
-static void note_check(struct health_check *check, bool passed)
-{
-    struct instance *instance = check->instance;
-    instance->failing = !passed && instance->state != INSTANCE_STARTING;
-    balancer_note(instance, passed ? BALANCER_CHECK_PASSED : BALANCER_CHECK_FAILED);
-    routing_note_check(&instance->instances->routing, instance_index(instance),
-                       (uint32_t)(check - instance->checks), passed, now_of(instance->instances));
-    balancer_update(instance->instances);
-}
-
-/* The port of a paused process still accepts, and an instance that the user runs still answers. */
-static void on_checked(void *context, const struct http_answer *response)
-{
-    struct health_check *check = context;
-    const struct instance *instance = check->instance;
-    check->request = NULL;
-    note_check(check, response->status >= 200 && response->status < 400 &&
-                          instance->state != INSTANCE_PAUSED && instance->state != INSTANCE_DEAD);
-}
-
-static void on_check_timer(uv_timer_t *timer);
-
-/* The checkers take turns, evenly spread over the interval. */
-static void schedule_check(struct instance *instance)
-{
-    const struct service_settings *settings = instance->instances->settings;
-    instance->check_due_ns += settings->interval_ns / settings->checkers;
-    uv_timer_start(&instance->check_timer, on_check_timer,
-                   ms_until(instance->instances, instance->check_due_ns), 0);
-}
-
-static void on_check_timer(uv_timer_t *timer)
-{
-    struct instance *instance = container_of(timer, struct instance, check_timer);
-    struct instances *instances = instance->instances;
-    const struct service_settings *settings = instances->settings;
-    struct health_check *check = &instance->checks[instance->next_checker];
-    instance->next_checker = (instance->next_checker + 1) % (uint32_t)settings->checkers;
-    check->instance = instance;
-    if (check->request != NULL) {
-        client_cancel(steal(&check->request));
-        note_check(check, false);
-    }
-    if (instance->target.way == RELAY_OPEN)
-        check->request = instance_ask(instance, settings->timeout_ns, on_checked, check);
-    else
-        note_check(check, false);
-    if (now_of(instances) > instance->check_due_ns + settings->interval_ns / 10)
-        instance->check_due_ns = now_of(instances); /* a late check gets its time */
-    schedule_check(instance);
-}
-
 void balancer_begin(struct instances *instances)
 {
-    instances->began_ns = now_of(instances);
+    instances->began_ns = instances_now(instances);
     routing_init(&instances->routing, instances->settings);
     balancer_log_deinit(&instances->log);
     operation_log_deinit(&instances->operations);
     instances_each(instance, instances) {
         instance->good = instance->bad = 0;
+        instance->trouble = (struct instance_trouble){0};
         log_changes(instance, true);
         if (instance->failure != NULL)
             balancer_note(instance, BALANCER_CRASHED);
-        instance->check_due_ns = now_of(instances);
-        schedule_check(instance);
     }
-}
-
-void balancer_end_checks(struct instances *instances)
-{
-    instances_each(instance, instances) {
-        uv_timer_stop(&instance->check_timer);
-        for (uint32_t i = 0; i < SERVICE_CHECKERS_MAX; i++)
-            if (instance->checks[i].request != NULL)
-                client_cancel(steal(&instance->checks[i].request));
-    }
+    health_checks_begin(instances);
 }
 
 /* ---- Writes between requests ---- */
@@ -264,7 +190,7 @@ static void on_request(void *context, struct relay_request *request)
     struct bytes user = BYTES_NONE, named = BYTES_NONE;
     if (settings->user_header != NULL)
         user = raw_head_find(request->head, settings->user_header);
-    if (settings->policy == SERVICE_NEAREST)
+    if (instances->has_latency)
         named = raw_head_find(request->head, HOME_HEADER);
     const struct region_process *own = named.len > 0 ? cluster_find(cluster, named) : NULL;
     if (named.len > 0 && (own == NULL || instances_find(own) == NULL)) {
@@ -391,6 +317,13 @@ static void on_closed(void *context, const struct relay_result *result)
                                 (struct routing_user){request->connection, (uint8_t)request->note});
 }
 
+static void note_trouble(struct instance_trouble *trouble, uint64_t now_ns)
+{
+    if (now_ns - trouble->last_ns > TROUBLE_PAUSE_NS)
+        *trouble = (struct instance_trouble){.first_ns = now_ns};
+    trouble->last_ns = now_ns;
+}
+
 /* Logs a request with its whole wait. A stream of events that breaks was good until it fell silent.
  */
 static void on_ended(void *context, const struct relay_result *result)
@@ -415,7 +348,11 @@ static void on_ended(void *context, const struct relay_result *result)
     instance->bad += !user_is_good(kind);
     if (user_is_good(kind))
         instances->served_ns = now_ns;
+    else
+        note_trouble(&instance->trouble, now_ns);
     uint64_t ns = now_ns - result->began_ns;
+    health_checks_note_response(instance, kind == USER_UNANSWERED ? 0 : result->status,
+                                result->endless ? result->first_wait_ns : ns);
     if (result->endless && user_is_good(kind))
         ns = past_silence_ns(instance, result);
     else if (result->endless && kind != USER_FAILED && result->request->note != SENDER_USER)
@@ -490,6 +427,9 @@ bool balancer_open(struct instances *instances, struct buf *error)
                    : any                    ? 0
                                             : (uint16_t)(config->port + PORT_OFFSET);
     routing_init(&instances->routing, instances->settings);
+    hosted_zone_each_record(record, &instances->routing.zone)
+        instances->has_latency |= record->policy == SERVICE_NEAREST;
+    health_checks_init(instances);
     instances->relay = relay_new(
         instances->loop, &(struct relay_handler){on_request, on_ended, on_closed, instances});
     int failed = address_hold_both(&address, &hold);

@@ -8,30 +8,30 @@
 
 enum { HEALTHY_ABOVE_PERCENT = 18 }; /* of the checkers, as in Route 53 */
 
-/* If no Region is eligible, all are, as in Route 53. Under `failover` the set has only one Region,
- * so that the health of a standby changes no response. */
-static uint8_t eligible_if(const struct routing *routing, uint8_t healthy)
+static uint32_t answer_if(const struct routing *routing, uint32_t passing)
 {
-    const struct service_settings *settings = routing->settings;
-    unsigned set = routing->on & (settings->policy == SERVICE_MANUAL ? 0xff : healthy);
-    set = set != 0 ? set : settings->regions;
-    return (uint8_t)(settings->policy == SERVICE_FAILOVER ? 1u << __builtin_ctz(set) : set);
+    const bool is_manual = routing->settings->policy == SERVICE_MANUAL;
+    return hosted_zone_answer(&routing->zone, is_manual ? UINT32_MAX : passing, routing->on);
 }
 
-static uint8_t eligible(const struct routing *routing)
+static void decide(struct routing *routing)
 {
-    return eligible_if(routing, routing->healthy);
+    routing->answer = answer_if(routing, routing->passing);
+    routing->healthy = hosted_zone_healthy(&routing->zone, routing->passing, routing->on);
 }
 
 void routing_init(struct routing *routing, const struct service_settings *settings)
 {
     *routing = (struct routing){.settings = settings,
-                                .healthy = settings->regions,
+                                .passing = UINT32_MAX,
                                 .on = settings->regions & (uint8_t)~settings->off,
                                 .deadline_ns = UINT64_MAX};
+    hosted_zone_init(&routing->zone, settings);
+    decide(routing);
+    routing->first_answer = routing->answer;
     for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++)
         routing->resolvers[i] =
-            (struct resolver){{eligible(routing), eligible(routing)}, {UINT64_MAX, UINT64_MAX}};
+            (struct resolver){{routing->answer, routing->answer}, {UINT64_MAX, UINT64_MAX}};
 }
 
 /* ---- Time ---- */
@@ -58,12 +58,12 @@ void routing_advance(struct routing *routing, uint64_t now_ns)
     routing->deadline_ns = UINT64_MAX;
     for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
         struct resolver *resolver = &routing->resolvers[i];
-        if (resolver->answers[0] != eligible(routing) && resolver->due_ns[0] == UINT64_MAX)
+        if (resolver->answers[0] != routing->answer && resolver->due_ns[0] == UINT64_MAX)
             schedule_lookup(routing, i, now_ns);
         uint64_t lookup_ns = resolver->due_ns[0];
         if (lookup_ns <= now_ns) {
             advance_stragglers(resolver, lookup_ns);
-            resolver->answers[0] = eligible(routing);
+            resolver->answers[0] = routing->answer;
             resolver->due_ns[0] = UINT64_MAX;
             numbers_lower(&resolver->due_ns[1], lookup_ns + routing->settings->straggle_ns);
         }
@@ -73,65 +73,78 @@ void routing_advance(struct routing *routing, uint64_t now_ns)
     }
 }
 
-static bool is_voted_healthy(const struct routing *routing, uint8_t region)
+static void change(struct routing *routing, uint32_t passing, uint8_t on, uint64_t now_ns)
 {
-    uint64_t votes = 0;
-    for (uint32_t i = 0; i < routing->settings->checkers; i++)
-        votes += !routing->checkers[region][i].unhealthy;
-    return 100 * votes > HEALTHY_ABOVE_PERCENT * routing->settings->checkers;
+    routing_advance(routing, now_ns);
+    if (passing == routing->passing && on == routing->on)
+        return;
+    routing->passing = passing;
+    routing->on = on;
+    decide(routing);
+    routing_advance(routing, now_ns);
 }
 
-void routing_note_check(struct routing *routing, uint8_t region, uint32_t checker, bool passed,
+static bool is_voted_healthy(const struct routing *routing, uint8_t index)
+{
+    const uint64_t checkers = routing->zone.checks[index].checkers;
+    uint64_t votes = 0;
+    for (uint32_t i = 0; i < checkers; i++)
+        votes += !routing->checkers[index][i].unhealthy;
+    return 100 * votes > HEALTHY_ABOVE_PERCENT * checkers;
+}
+
+void routing_note_check(struct routing *routing, uint8_t index, uint32_t checker, bool passed,
                         uint64_t now_ns)
 {
-    struct checker *own = &routing->checkers[region][checker];
-    own->streak = passed != own->unhealthy ? 0 : (uint8_t)(own->streak + 1);
-    if (own->streak < routing->settings->threshold)
-        return;
-    *own = (struct checker){.unhealthy = !passed};
-    if (is_voted_healthy(routing, region) == (routing->healthy >> region & 1))
-        return;
-    routing_advance(routing, now_ns);
-    routing->healthy ^= (uint8_t)(1u << region);
-    routing_advance(routing, now_ns);
+    const struct route_check *check = &routing->zone.checks[index];
+    const uint32_t bit = UINT32_C(1) << index;
+    if (check->type != ROUTE_ALARM) {
+        struct checker *own = &routing->checkers[index][checker];
+        own->streak = passed != own->unhealthy ? 0 : (uint8_t)(own->streak + 1);
+        if (own->streak < (passed ? check->healthy_threshold : check->threshold))
+            return;
+        *own = (struct checker){.unhealthy = !passed};
+        passed = is_voted_healthy(routing, index);
+    }
+    change(routing, passed ? routing->passing | bit : routing->passing & ~bit, routing->on, now_ns);
 }
 
 void routing_set_controls(struct routing *routing, uint8_t on, uint64_t now_ns)
 {
-    routing_advance(routing, now_ns);
-    routing->on = on;
-    routing_advance(routing, now_ns);
+    change(routing, routing->passing, on, now_ns);
+}
+
+static bool all_have(const struct routing *routing, uint32_t answer)
+{
+    for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
+        const uint32_t *answers = routing->resolvers[i].answers;
+        if (answers[0] != answer || answers[routing->settings->stragglers > 0] != answer)
+            return false;
+    }
+    return true;
+}
+
+bool routing_has_returned(const struct routing *routing)
+{
+    return routing->answer == routing->first_answer && all_have(routing, routing->answer);
 }
 
 bool routing_is_moving(const struct routing *routing, uint8_t healthy)
 {
-    for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
-        const uint8_t *answers = routing->resolvers[i].answers;
-        if (answers[0] != eligible_if(routing, healthy) ||
-            answers[routing->settings->stragglers > 0] != answers[0])
-            return true;
+    uint32_t passing = routing->passing;
+    hosted_zone_each_check(each, &routing->zone) {
+        const uint32_t bit = route_check_bit(&routing->zone, each);
+        if (route_check_asks(each) && each->region != ROUTE_NONE)
+            passing = healthy >> each->region & 1 ? passing | bit : passing & ~bit;
     }
-    return false;
+    return !all_have(routing, answer_if(routing, passing));
 }
 
 /* ---- Users ---- */
 
-static uint8_t spread(unsigned set, uint64_t user)
+static uint8_t pick(const struct routing *routing, uint32_t answer, struct routing_user user)
 {
-    for (uint64_t skip = user % (uint64_t)__builtin_popcount(set); skip > 0; skip--)
-        set &= set - 1;
-    return (uint8_t)__builtin_ctz(set);
-}
-
-static uint8_t pick(const struct service_settings *settings, unsigned response,
-                    struct routing_user user)
-{
-    if (settings->policy != SERVICE_NEAREST)
-        return spread(response, user.number);
-    uint8_t home =
-        user.home != ROUTING_NO_HOME ? user.home : spread(settings->regions, user.number);
-    unsigned from_home = response >> home << home;
-    return (uint8_t)__builtin_ctz(from_home != 0 ? from_home : response);
+    return hosted_zone_pick(&routing->zone, answer, user.number, user.home);
 }
 
 static bool is_slowest(const struct routing *routing, uint64_t number)
@@ -147,8 +160,9 @@ bool routing_note_request(struct routing *routing, struct routing_user user, uin
     bool is_gone = routing->slowest.chosen && numbers_since(routing->slowest.failed_ns, now_ns) >
                                                   settings->ttl_ns / ROUTING_RESOLVERS;
     if ((routing->slowest.chosen && !is_gone) ||
-        pick(settings, routing->resolvers[0].answers[0], user) ==
-            pick(settings, eligible(routing), user))
+        routing->resolvers[0].answers[0] == routing->answer ||
+        pick(routing, routing->resolvers[0].answers[0], user) ==
+            pick(routing, routing->answer, user))
         return false;
     routing->slowest.chosen = true;
     routing->slowest.number = user.number;
@@ -164,28 +178,20 @@ uint8_t routing_choose(const struct routing *routing, struct routing_user user)
     const struct resolver *resolver =
         &routing->resolvers[is_slowest(routing, user.number) ? 0 : own];
     double lot = (double)((user.number + 1) * UINT64_C(0x9e3779b97f4a7c15) >> 11) * 0x1p-53;
-    return pick(routing->settings, resolver->answers[lot < routing->settings->stragglers], user);
-}
-
-static double share_by(const struct service_settings *settings, unsigned response, uint8_t region)
-{
-    int count =
-        __builtin_popcount(settings->policy == SERVICE_NEAREST ? settings->regions : response);
-    int hits = 0;
-    for (int user = 0; user < count; user++)
-        hits += pick(settings, response, (struct routing_user){(uint64_t)user, ROUTING_NO_HOME}) ==
-                region;
-    return (double)hits / count;
+    return pick(routing, resolver->answers[lot < routing->settings->stragglers], user);
 }
 
 double routing_share(const struct routing *routing, uint8_t region)
 {
-    const struct service_settings *settings = routing->settings;
-    double sum = 0;
-    for (uint32_t i = 0; i < ROUTING_RESOLVERS; i++) {
-        const uint8_t *answers = routing->resolvers[i].answers;
-        sum += share_by(settings, answers[0], region) * (1 - settings->stragglers) +
-               share_by(settings, answers[1], region) * settings->stragglers;
+    const double stragglers = routing->settings->stragglers;
+    double sum = 0, share = 0;
+    uint32_t known = 0; /* the answer that `share` is of, because most resolvers have the same */
+    for (uint32_t i = 0; i < 2 * ROUTING_RESOLVERS; i++) {
+        const bool is_late = i >= ROUTING_RESOLVERS;
+        const uint32_t answer = routing->resolvers[i % ROUTING_RESOLVERS].answers[is_late];
+        if (answer != known)
+            share = hosted_zone_share(&routing->zone, known = answer, region);
+        sum += share * (is_late ? stragglers : 1 - stragglers);
     }
     return sum / ROUTING_RESOLVERS;
 }

@@ -3,15 +3,15 @@
 #define SERVICE_ROUTING_H
 
 /* A model of failover by DNS, without I/O. The votes of health checkers and the routing controls
- * decide which Regions are eligible. Resolvers learn of a change one after another, and the slowest
- * only after a whole time to live. The policy picks a user's Region from its resolver's response.
+ * decide with which records of the hosted zone Route 53 answers. Resolvers learn of a change one
+ * after another, and the slowest only after a whole time to live.
  *
  * A test has few users, but must show what the unluckiest of many would meet. So the first user
- * whom a change concerns gets the slowest resolver. A set has a bit for each Region's index. */
+ * whom a change concerns gets the slowest resolver. Sets are those of hosted_zone.h. */
 
-#include "chaos/scenario/service.h"
+#include "chaos/scenario/hosted_zone.h"
 
-enum { ROUTING_RESOLVERS = 16, ROUTING_NO_HOME = 0xff, ROUTING_ABSENT_MAX = 1024 };
+enum { ROUTING_RESOLVERS = 16, ROUTING_NO_HOME = ROUTE_NONE, ROUTING_ABSENT_MAX = 1024 };
 
 struct routing_user {
     /* Any number. Consecutive ones are spread evenly over resolvers, stragglers and homes. */
@@ -21,14 +21,16 @@ struct routing_user {
 
 struct routing {
     const struct service_settings *settings;
+    struct hosted_zone zone;
+    uint32_t passing, answer, first_answer;
     uint8_t healthy, on;
     struct checker {
         bool unhealthy;
         uint8_t streak; /* checks in a row that contradict that */
-    } checkers[SERVICE_REGIONS_MAX][SERVICE_CHECKERS_MAX];
+    } checkers[ROUTE_CHECKS_MAX][SERVICE_CHECKERS_MAX];
     uint64_t deadline_ns; /* of the next change of a response; UINT64_MAX: none is due */
     struct resolver {
-        uint8_t answers[2];         /* the second is that of its stragglers */
+        uint32_t answers[2];        /* the second is that of its stragglers */
         uint64_t due_ns[2];         /* when each is replaced; UINT64_MAX: it is current */
     } resolvers[ROUTING_RESOLVERS]; /* the slowest first */
     struct {
@@ -44,11 +46,14 @@ struct routing {
 void routing_init(struct routing *routing, const struct service_settings *settings);
 /* To be called at deadline_ns. */
 void routing_advance(struct routing *routing, uint64_t now_ns);
-void routing_note_check(struct routing *routing, uint8_t region, uint32_t checker, bool passed,
+/* `index` is that of the check. An alarm has one checker, whose every result counts. */
+void routing_note_check(struct routing *routing, uint8_t index, uint32_t checker, bool passed,
                         uint64_t now_ns);
 void routing_set_controls(struct routing *routing, uint8_t on, uint64_t now_ns);
 /* Whether users are moving, or will be once the checks have found these Regions healthy. */
 bool routing_is_moving(const struct routing *routing, uint8_t healthy);
+/* Whether all users go where they went at first, and none is about to leave. */
+bool routing_has_returned(const struct routing *routing);
 
 /* To be called before routing_choose. True: the user has taken the place of the slowest user, so
  * its connection must not stay with its Region. */

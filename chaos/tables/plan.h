@@ -98,22 +98,31 @@ static inline bool plan_is_other_source(const char *source)
  */
 json_t *plan_left_out_mapping(const char *logical_id, const json_t *properties);
 
+/* The resources of chaos/template/route53.h. */
+struct plan_routes {
+    uint64_t regions;      /* of the service, as bits by ID; 0: the resources are not kept */
+    const json_t *places;  /* the service's key of that name; may be NULL */
+    const json_t *imports; /* the exports that an earlier reading has found; may be NULL */
+    json_t *exports;       /* by NAME and by REGION:NAME; NULL: they are not kept */
+    struct route53_resource *first, *last;
+    uint32_t count, steps, stack_count;
+    bool has_imports;
+    bool lacks_some; /* a limit has left them out */
+};
+
 struct table_plans {
     struct arena arena; /* owns the plans and all that they point to */
     struct table_plan *first, *last;
     uint32_t count;
     struct resource_plan *resources;
     uint32_t resource_count, resource_cap, resource_steps;
-    struct route53_resource *routes; /* route53.h */
-    uint32_t route_count, route_cap, route_steps;
-    bool lacks_routes;           /* a limit has left some routes out */
+    struct plan_routes routes;
     uint16_t region;             /* of a table whose file names none */
     struct accounts accounts;    /* of the cluster */
     json_t *parameters;          /* values for templates, by name */
     json_t *used_parameters;     /* those of the names that a template knows */
     const char *false_condition; /* a line on a table that its Condition left out without a note */
     uint64_t stack_regions;      /* those that a template was read for, as bits by ID */
-    bool has_routing;            /* the files have a record with failover or latency routing */
     /* The tables are for a run that throttles. Units that a template leaves out are then AWS's
      * maximum, so that no result depends on a number that we made up. */
     bool throttles;

@@ -9,10 +9,60 @@
 enum { TEXT_BYTES_MAX = 4096 }; /* more than any setting takes, so a text that is cut is refused */
 
 const struct route53_path route53_paths[ROUTE53_FIELD_COUNT] = {
-#define X(name, of_check, in_template, in_terraform) {of_check, in_template, in_terraform},
+#define X(name, kind, in_template, in_terraform) {ROUTE53_##kind, in_template, in_terraform},
     ROUTE53_FIELD_MAP(X)
 #undef X
 };
+
+#define ELB "AWS::ElasticLoadBalancingV2::"
+#define GATEWAY "execute-api."
+
+static const struct route53_type types[] = {
+    {"AWS::Route53::RecordSet", "aws_route53_record", ROUTE53_RECORD, NULL},
+    {"AWS::Route53::RecordSetGroup", NULL, ROUTE53_RECORD, NULL},
+    {"AWS::Route53::HealthCheck", "aws_route53_health_check", ROUTE53_HEALTH_CHECK, NULL},
+    {"AWS::CloudWatch::Alarm", "aws_cloudwatch_metric_alarm", ROUTE53_METRIC_ALARM, NULL},
+    {"AWS::Route53RecoveryControl::RoutingControl",
+     "aws_route53recoverycontrolconfig_routing_control", ROUTE53_ROUTING_CONTROL, NULL},
+    {ELB "TargetGroup", "aws_lb_target_group", ROUTE53_TARGET_GROUP, NULL},
+    {ELB "TargetGroup", "aws_alb_target_group", ROUTE53_TARGET_GROUP, NULL},
+    {ELB "Listener", "aws_lb_listener", ROUTE53_LISTENER, NULL},
+    {ELB "Listener", "aws_alb_listener", ROUTE53_LISTENER, NULL},
+    {ELB "LoadBalancer", "aws_lb", ROUTE53_TARGET, "elb."},
+    {ELB "LoadBalancer", "aws_alb", ROUTE53_TARGET, "elb."},
+    {"AWS::ApiGateway::Stage", "aws_api_gateway_stage", ROUTE53_STAGE, GATEWAY},
+    {"AWS::ApiGateway::Deployment", "aws_api_gateway_deployment", ROUTE53_STAGE, GATEWAY},
+    {"AWS::ApiGatewayV2::Stage", "aws_apigatewayv2_stage", ROUTE53_STAGE, GATEWAY},
+    {"AWS::Serverless::Api", NULL, ROUTE53_STAGE, GATEWAY},
+    {"AWS::Serverless::HttpApi", NULL, ROUTE53_STAGE, GATEWAY},
+    {"AWS::ApiGateway::RestApi", "aws_api_gateway_rest_api", ROUTE53_TARGET, GATEWAY},
+    {"AWS::ApiGatewayV2::Api", "aws_apigatewayv2_api", ROUTE53_TARGET, GATEWAY},
+    {"AWS::ApiGateway::DomainName", "aws_api_gateway_domain_name", ROUTE53_TARGET, GATEWAY},
+    {"AWS::ApiGatewayV2::DomainName", "aws_apigatewayv2_domain_name", ROUTE53_TARGET, GATEWAY},
+    {"AWS::CloudFront::Distribution", "aws_cloudfront_distribution", ROUTE53_DISTRIBUTION,
+     "cloudfront.net."},
+    {"AWS::GlobalAccelerator::Accelerator", "aws_globalaccelerator_accelerator",
+     ROUTE53_ACCELERATOR, "awsglobalaccelerator.com."},
+};
+
+const struct route53_type *route53_find_type(const char *name)
+{
+    for (const struct route53_type *type = types; type < types + array_len(types); type++)
+        if (name != NULL && (strcmp(name, type->in_template) == 0 ||
+                             (type->in_terraform != NULL && strcmp(name, type->in_terraform) == 0)))
+            return type;
+    return NULL;
+}
+
+/* A URL has its scheme, because templates cut the host out of it. */
+void route53_make_up(const struct route53_type *type, const char *label, const char *attribute,
+                     const char *region, struct buf *to)
+{
+    const bool is_url = strstr(attribute, "Url") != NULL || strstr(attribute, "Endpoint") != NULL;
+    buf_printf(to, "%s%s" ROUTE53_STAND_IN ".%s%s%s", is_url ? "https://" : "", label,
+               type != NULL && type->host != NULL ? type->host : "", region,
+               strstr(attribute, "Url") != NULL ? "/" : "");
+}
 
 /* Copies the text as one line, because messages quote it. NULL stays NULL. */
 static const char *copy_line(struct table_plans *plans, const char *text)
@@ -24,31 +74,19 @@ static const char *copy_line(struct table_plans *plans, const char *text)
     return bytes_copy_text(&plans->arena, buf_view(&line));
 }
 
-struct route53_resource *route53_add(struct table_plans *plans,
-                                     const struct route53_resource *route)
+void route53_add(struct table_plans *plans, const struct route53_resource *route)
 {
-    if (!route->is_check && !route53_fails_over(route) && !route53_has(route, ROUTE53_SET) &&
-        route->doubt == NULL)
-        return NULL;
-    plans->has_routing |= route53_fails_over(route);
-    plans->lacks_routes |= plans->route_count == ROUTES_MAX;
-    if (plans->route_count == ROUTES_MAX)
-        return NULL;
-    struct route53_resource *kept =
-        arena_add(&plans->arena, plans->routes, plans->route_count, plans->route_cap);
-    *kept = *route;
-    kept->file = copy_line(plans, route->file);
-    kept->name = copy_line(plans, route->name);
-    kept->doubt = copy_line(plans, route->doubt);
-    kept->check_names = plans_own(plans, json_object());
+    struct plan_routes *routes = &plans->routes;
+    routes->lacks_some |= routes->count == ROUTES_MAX;
+    if (routes->regions == 0 || routes->count == ROUTES_MAX)
+        return;
+    struct route53_resource *kept = arena_copy(&plans->arena, route, sizeof(*route));
+    const char **texts[] = {&kept->file, &kept->name, &kept->id, &kept->absent, &kept->doubt};
+    for (size_t i = 0; i < array_len(texts); i++)
+        *texts[i] = copy_line(plans, *texts[i]);
     for (struct route53_value *at = kept->values; at < kept->values + ROUTE53_FIELD_COUNT; at++)
         *at = (struct route53_value){copy_line(plans, at->text), copy_line(plans, at->doubt),
-                                     at->line > 0 ? at->line : route->line};
-    return kept;
-}
-
-void route53_add_name(struct route53_resource *route, const char *name)
-{
-    if (name != NULL)
-        json_object_set_new_nocheck(route->check_names, name, json_true());
+                                     at->line > 0 ? at->line : route->line, at->list};
+    *(routes->count++ > 0 ? &routes->last->next : &routes->first) = kept;
+    routes->last = kept;
 }

@@ -1,4 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
+/* Chooses the name that users ask, and follows its records to the Regions. */
 
 #include "chaos/template/route53_routing.h"
 
@@ -6,399 +7,421 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
-#include "chaos/base/text/text_output.h"
-#include "chaos/base/text/value.h"
-#include "chaos/scenario/service.h"
+#include "chaos/scenario/hosted_zone.h"
+#include "chaos/template/route53_wiring.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 
-#define PREFIX "routing: "
 #define ALIAS_TTL "60"
+#define EACH_REGION "--parameters REGION:NAME=VALUE"
+enum { NAMES_SHOWN_MAX = 8, ROUTED_MAX = 1000 };
 
-/* What a route is to the routing. */
-enum role {
-    ROLE_NONE,      /* a check that no record uses, or a record that only has a doubt */
-    ROLE_OTHER,     /* a record with another policy */
-    ROLE_CHECK,     /* a check that counts */
-    ROLE_CHECKED,   /* from here on: records that count. Its check is in the files. */
-    ROLE_UNTRACED,  /* its check may be any of the files' */
-    ROLE_ELSEWHERE, /* it has a check, and the files have none */
-    ROLE_BY_TARGET, /* it has no check, but evaluates its target's health */
-    ROLE_STANDBY,   /* a secondary record, which needs no check */
-    ROLE_UNCHECKED,
+struct walk {
+    struct wiring wiring;
+    json_t *names; /* that have been followed: false while that is under way */
+    double ttl;    /* the longest, in seconds; below 0: none is known */
+    const char *ttl_source;
 };
 
-struct choosing {
-    const struct route53_resource *routes;
-    uint32_t count;
-    enum role roles[ROUTES_MAX];
-    const json_t *given;
-    json_t *chosen;
-    struct arena arena;
-    struct buf *report, *error;
-};
-
-static bool has_text(const struct route53_resource *route, enum route53_field field,
-                     const char *text)
+static bool is_live(const struct route53_resource *record)
 {
-    return route->values[field].text != NULL && strcasecmp(route->values[field].text, text) == 0;
+    return route53_is_routed(record) && record->absent == NULL;
 }
 
-static const char *keep(struct choosing *choosing, char *taken)
+/* Returns why the resource's way of routing cannot be played. NULL: it can, or it routes nobody. */
+static const char *find_unplayable(const struct route53_resource *route)
 {
-    char *text cleanup(text_release) = taken;
-    return bytes_copy_text(&choosing->arena, bytes_text(text));
+    if (route->absent != NULL)
+        return NULL;
+    if (route->kind == ROUTE53_ACCELERATOR)
+        return "Tidemark does not play Global Accelerator";
+    if (route53_has(route, ROUTE53_ORIGIN_GROUP))
+        return "Tidemark does not play an origin group of CloudFront, which moves only GET, HEAD "
+               "and OPTIONS, and never a write";
+    if (route->kind == ROUTE53_RECORD && route->doubt != NULL)
+        return route->doubt;
+    return route53_has(route, ROUTE53_SET) && !route53_is_routed(route)
+               ? "Tidemark plays only failover, latency and weighted records"
+               : NULL;
 }
 
-static const char *place_of(struct choosing *choosing, const struct route53_resource *route,
-                            uint32_t line)
+bool route53_routing_exists(const struct table_plans *plans)
 {
-    return keep(choosing, text_new("%s:%u: %.200s", route->file, line, route->name));
-}
-
-/* ---- Which routes count ---- */
-
-static bool shares_name(const struct route53_resource *route, const json_t *names)
-{
-    json_each_member(name, value, route->check_names)
-        if (json_object_get(names, name) != NULL)
+    route53_each(route, plans)
+        if (route53_is_routed(route) || find_unplayable(route) != NULL)
             return true;
     return false;
 }
 
-/* `checks` has the names of all checks, and is NULL if the files have no check. */
-static enum role role_of_record(const struct route53_resource *record, const json_t *checks,
-                                bool has_primary)
+/* ---- The users' name ---- */
+
+static const char *name_of(struct wiring *wiring, const struct route53_resource *record)
 {
-    if (!route53_fails_over(record))
-        return route53_has(record, ROUTE53_SET) ? ROLE_OTHER : ROLE_NONE;
-    if (route53_has(record, ROUTE53_CHECK))
-        return checks == NULL                ? ROLE_ELSEWHERE
-               : shares_name(record, checks) ? ROLE_CHECKED
-                                             : ROLE_UNTRACED;
-    if (has_primary && has_text(record, ROUTE53_FAILOVER, "SECONDARY"))
-        return ROLE_STANDBY;
-    return has_text(record, ROUTE53_TARGET_HEALTH, "true") ? ROLE_BY_TARGET : ROLE_UNCHECKED;
+    return wiring_host(wiring, wiring_value(wiring, record, ROUTE53_NAME, NULL, ""));
 }
 
-static void find_roles(struct choosing *choosing)
+static const char *find_alias(struct wiring *wiring, const struct route53_resource *record)
 {
-    json_t *checks cleanup(json_release) = json_object();
-    json_t *used cleanup(json_release) = json_object();
-    const struct route53_resource *routes = choosing->routes;
-    bool has_check = false, has_primary = false, uses_any = false;
-    for (uint32_t i = 0; i < choosing->count; i++) {
-        if (routes[i].is_check || route53_fails_over(&routes[i]))
-            json_object_update(routes[i].is_check ? checks : used, routes[i].check_names);
-        has_check |= routes[i].is_check;
-        has_primary |= route53_has(&routes[i], ROUTE53_FAILOVER) &&
-                       !has_text(&routes[i], ROUTE53_FAILOVER, "SECONDARY");
+    const char *host = wiring_answer(record);
+    const struct route53_resource *routed =
+        host ? wiring_follow(wiring, record, host).routed : NULL;
+    return routed != NULL ? name_of(wiring, routed) : NULL;
+}
+
+/* Returns the names with a routing policy that no other such record leads to. */
+static json_t *list_top_names(struct wiring *wiring)
+{
+    json_t *names = json_object();
+    route53_each(record, wiring->plans)
+        if (is_live(record))
+            json_object_set_new_nocheck(names, name_of(wiring, record), json_true());
+    json_t *all cleanup(json_release) = json_copy(names);
+    route53_each(record, wiring->plans) {
+        const bool is_other = route53_has(record, ROUTE53_SET) && find_unplayable(record) != NULL;
+        const char *alias = is_live(record) || is_other ? find_alias(wiring, record) : NULL;
+        if (alias != NULL && json_object_del(names, alias) == 0 && is_other)
+            wiring_refuse(wiring, record, "%s", find_unplayable(record));
     }
-    for (uint32_t i = 0; i < choosing->count; i++) {
-        choosing->roles[i] = role_of_record(&routes[i], has_check ? checks : NULL, has_primary);
-        uses_any |= choosing->roles[i] == ROLE_UNTRACED;
+    if (json_object_size(names) == 0) /* they form a circle, which the walk refuses */
+        json_object_update(names, all);
+    return names;
+}
+
+static const char *choose_name(struct wiring *wiring)
+{
+    struct buf list cleanup(buf_deinit) = {0};
+    const char *given = json_get_text(wiring->given, "name"), *last = NULL;
+    const struct route53_resource *first = NULL;
+    route53_each(record, wiring->plans) {
+        if (is_live(record) && given != NULL && wiring_is_named(record, wiring_host(wiring, given)))
+            return name_of(wiring, record);
+        first = first == NULL && is_live(record) ? record : first;
     }
-    for (uint32_t i = 0; i < choosing->count; i++)
-        if (routes[i].is_check && (uses_any || shares_name(&routes[i], used)))
-            choosing->roles[i] = ROLE_CHECK;
+    json_t *names cleanup(json_release) = list_top_names(wiring);
+    uint32_t count = 0;
+    json_each_member(name, value, names)
+        if (count++ < NAMES_SHOWN_MAX)
+            buf_printf(&list, "%s%s", count > 1 ? ", " : "",
+                       last = wiring_text(wiring, "%.200s", name));
+    if (first != NULL && (count > 1 || given != NULL))
+        wiring_refuse(
+            wiring, first,
+            "the files route %s: name the one that your users ask, as in --routing name=%s",
+            buf_text(&list), last);
+    return last;
 }
 
-/* ---- What the load balancer does not model ---- */
-
-#define ENDPOINT_INSTEAD " is not modelled: the load balancer checks the instance instead"
-#define SEARCH_LEFT_OUT "string matching is not modelled: only the status counts"
-
-static const struct gap {
-    enum role role;
-    enum route53_field field; /* for a check: it must have this value */
-    const char *value;
-    bool refuses; /* unless the user gives the policy */
-    const char *text;
-} gaps[] = {
-    {ROLE_UNCHECKED, .refuses = true,
-     .text = "the record has no health check, so Route 53 never moves its users"},
-    {ROLE_CHECK, ROUTE53_DISABLED, "true", true,
-     "the check is disabled, so Route 53 never moves its users"},
-    {ROLE_CHECK, ROUTE53_INVERTED, "true", true, "an inverted check is not modelled"},
-    {ROLE_CHECK, ROUTE53_TYPE, "CLOUDWATCH_METRIC", false, "a check of an alarm" ENDPOINT_INSTEAD},
-    {ROLE_CHECK, ROUTE53_TYPE, "CALCULATED", false, "a calculated check" ENDPOINT_INSTEAD},
-    {ROLE_CHECK, ROUTE53_TYPE, "RECOVERY_CONTROL", false,
-     "a check of a routing control" ENDPOINT_INSTEAD ", unless the policy is manual"},
-    {ROLE_CHECK, ROUTE53_TYPE, "HTTP_STR_MATCH", false, SEARCH_LEFT_OUT},
-    {ROLE_CHECK, ROUTE53_TYPE, "HTTPS_STR_MATCH", false, SEARCH_LEFT_OUT},
-    {ROLE_CHECK, ROUTE53_CHECKERS, ROUTE53_COLLECTION, false,
-     "the Regions of its checkers are not modelled: checkers=N sets their number"},
-    {ROLE_BY_TARGET, .text = "the health of an alias's target" ENDPOINT_INSTEAD},
-    {ROLE_OTHER, .text = "left out: only failover and latency routing are modelled"},
-    {ROLE_UNTRACED, .text = "the files do not tell which check it uses, so all their checks count"},
-    {ROLE_ELSEWHERE, .text = "its health check is not in the files"},
-};
-
-/* Writes one line for `count` routes, of which this is the first. */
-static void report_gap(struct choosing *choosing, const struct route53_resource *route,
-                       uint32_t count, bool refuses, const char *text)
+/* Names each record that a Condition leaves out of all stacks. */
+static void report_absent(struct wiring *wiring, struct buf *to)
 {
-    /* Without any routing, the report is a part of the refusal, and no setting helps. */
-    refuses &=
-        json_object_get(choosing->given, "policy") == NULL && choosing->report != choosing->error;
-    struct buf *to = refuses ? choosing->error : choosing->report;
-    buf_printf(to, PREFIX "%s: %s", place_of(choosing, route, route->line), text);
-    if (count > 1)
-        buf_printf(to, " (and %u more)", count - 1);
-    buf_append_text(to, refuses ? "; to go on anyway, give the setting `policy`, as in --routing "
-                                  "template,policy=failover\n"
-                                : "\n");
-}
-
-static bool has_known_type(const struct route53_resource *check)
-{
-    static const char *const modelled[] = {"HTTP", "HTTPS", "TCP"};
-    bool is_known = false;
-    for (size_t i = 0; i < array_len(modelled); i++)
-        is_known |= has_text(check, ROUTE53_TYPE, modelled[i]);
-    for (const struct gap *gap = gaps; gap < gaps + array_len(gaps); gap++)
-        is_known |= gap->field == ROUTE53_TYPE && has_text(check, ROUTE53_TYPE, gap->value);
-    return is_known;
-}
-
-/* Returns the doubt about a value that decides how a route counts. NULL: there is none. */
-static const char *find_doubt(const struct route53_resource *route, enum role role)
-{
-    static const enum route53_field deciding[] = {ROUTE53_TYPE, ROUTE53_INVERTED, ROUTE53_DISABLED};
-    if (role == ROLE_OTHER || (route->is_check && role != ROLE_CHECK))
-        return NULL;
-    const char *doubt = route->doubt;
-    for (size_t i = 0; i < array_len(deciding) && doubt == NULL; i++)
-        doubt = route->values[deciding[i]].doubt;
-    if (doubt == NULL && route->is_check && !has_known_type(route))
-        return "the check's type is missing, or is none of Route 53's";
-    return doubt == NULL && role == ROLE_UNCHECKED ? route->values[ROUTE53_TARGET_HEALTH].doubt
-                                                   : doubt;
-}
-
-/* This is no refusal, because a template that is deployed in each Region has only one record. */
-static void report_lone_primary(struct choosing *choosing)
-{
-    const struct route53_resource *primary = NULL;
-    for (uint32_t i = 0; i < choosing->count; i++) {
-        const struct route53_resource *route = &choosing->routes[i];
-        if (has_text(route, ROUTE53_FAILOVER, "PRIMARY"))
-            primary = route;
-        else if (route53_has(route, ROUTE53_FAILOVER))
-            return;
-    }
-    if (primary != NULL)
-        report_gap(
-            choosing, primary, 1, false,
-            "the files have no secondary record, so the load balancer assumes one: make sure that "
-            "it exists, or Route 53 never moves your users");
-}
-
-static void report_gaps(struct choosing *choosing)
-{
-    const struct route53_resource *routes = choosing->routes;
-    report_lone_primary(choosing);
-    for (const struct gap *gap = gaps; gap < gaps + array_len(gaps); gap++) {
-        uint32_t count = 0, first = 0;
-        for (uint32_t i = 0; i < choosing->count; i++)
-            if (choosing->roles[i] == gap->role &&
-                (gap->value == NULL || has_text(&routes[i], gap->field, gap->value)))
-                first = count++ == 0 ? i : first;
-        if (count > 0)
-            report_gap(choosing, &routes[first], count, gap->refuses, gap->text);
-    }
-    for (uint32_t i = 0; i < choosing->count; i++) {
-        const char *doubt = find_doubt(&routes[i], choosing->roles[i]);
-        if (doubt != NULL) {
-            report_gap(choosing, &routes[i], 1, true, doubt);
-            return;
-        }
-    }
-}
-
-/* ---- The settings ---- */
-
-/* Each function returns what one route says of a setting. It may say nothing. */
-
-static struct route53_value read_policy(const struct route53_resource *record,
-                                        enum route53_field field)
-{
-    struct route53_value failover = record->values[field],
-                         latency = record->values[ROUTE53_LATENCY];
-    if (!route53_has(record, ROUTE53_LATENCY))
-        return (struct route53_value){"failover", .line = failover.line};
-    if (!route53_has(record, field))
-        return (struct route53_value){"nearest", .line = latency.line};
-    const char *doubt = failover.doubt != NULL ? failover.doubt : latency.doubt;
-    return (struct route53_value){NULL, doubt ? doubt : "the record has two policies",
-                                  latency.line};
-}
-
-static struct route53_value read_ttl(const struct route53_resource *record,
-                                     enum route53_field field)
-{
-    struct route53_value alias = record->values[ROUTE53_ALIAS];
-    return alias.text != NULL    ? (struct route53_value){ALIAS_TTL, .line = alias.line}
-           : alias.doubt != NULL ? alias
-                                 : record->values[field];
-}
-
-static bool is_http(const struct route53_resource *check)
-{
-    const char *type = check->values[ROUTE53_TYPE].text;
-    return type != NULL && strncasecmp(type, "HTTP", 4) == 0;
-}
-
-static struct route53_value read_value(const struct route53_resource *check,
-                                       enum route53_field field)
-{
-    return check->values[field];
-}
-
-static struct route53_value read_path(const struct route53_resource *check,
-                                      enum route53_field field)
-{
-    struct route53_value path = check->values[field];
-    if (!is_http(check))
-        return (struct route53_value){.line = check->values[ROUTE53_TYPE].line};
-    return route53_has(check, field) ? path : (struct route53_value){"/", .line = path.line};
-}
-
-static const struct setting {
-    const char *key;
-    enum route53_field field;
-    struct route53_value (*read)(const struct route53_resource *route, enum route53_field field);
-    const char *unit;     /* of a number; NULL: it is a text */
-    const char *standard; /* of the preset route53, which has AWS's defaults */
-} settings[] = {
-    {"policy", ROUTE53_FAILOVER, read_policy, NULL, "failover"},
-    {"health", ROUTE53_PATH, read_path, NULL, "(the port must accept)"},
-    {"interval", ROUTE53_INTERVAL, read_value, "s", "30s"},
-    {"threshold", ROUTE53_THRESHOLD, read_value, "", "3"},
-    {"ttl", ROUTE53_TTL, read_ttl, "s", "60s"},
-};
-
-/* Returns why the service refuses the value. NULL: it takes the value. */
-static const char *find_mistake(struct choosing *choosing, const char *key, const char *text)
-{
-    struct buf json cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
-    const uint16_t region = region_id_find(bytes_literal("us-east-1")); /* any will do */
-    struct service_settings unused;
-    text_json_take(json_pack("{s:{s:s, s:o}}", "service", "exec", "true", key, text_json_new(text)),
-                   JSON_ENSURE_ASCII, &json);
-    if (service_read(buf_view(&json), &region, 1, &choosing->arena, &error, &unused))
-        return NULL;
-    const char *line = buf_text(&error), *reason = strstr(line, "expected");
-    reason = reason != NULL ? reason : line;
-    return keep(choosing, text_new("'%.80s': %.*s", text, (int)strcspn(reason, "\n"), reason));
-}
-
-/* Returns the route's value as the service's settings spell it. */
-static struct route53_value spell(struct choosing *choosing, const struct setting *setting,
-                                  const struct route53_resource *route)
-{
-    struct route53_value value = setting->read(route, setting->field);
-    double number;
-    if (value.text == NULL)
-        return value;
-    if (setting->unit != NULL && value_number(bytes_text(value.text), &number))
-        value.text = keep(choosing, text_new("%.15g%s", number, setting->unit));
-    else if (setting->unit != NULL)
-        value.doubt = keep(choosing, text_new("'%.80s' is no number", value.text));
-    else if (setting->field == ROUTE53_PATH && *value.text != '/')
-        value.text = keep(choosing, text_new("/%s", value.text));
-    return value;
-}
-
-static bool has_say(const struct choosing *choosing, const struct setting *setting, uint32_t index)
-{
-    const struct route53_resource *route = &choosing->routes[index];
-    if (!route53_paths[setting->field].of_check)
-        return choosing->roles[index] >= ROLE_CHECKED;
-    return choosing->roles[index] == ROLE_CHECK &&
-           (is_http(route) || has_text(route, ROUTE53_TYPE, "TCP"));
-}
-
-static void refuse(struct choosing *choosing, const struct setting *setting, const char *cause)
-{
-    buf_printf(choosing->error, PREFIX "%s; give the setting `%s` instead, as in ", cause,
-               setting->key);
-    if (setting->field == ROUTE53_PATH)
-        buf_append_text(choosing->error, "--health /health\n");
-    else
-        buf_printf(choosing->error, "--routing template,%s=%s\n", setting->key, setting->standard);
-}
-
-static void choose(struct choosing *choosing, const struct setting *setting)
-{
-    const char *agreed = NULL, *first = NULL, *source = NULL;
-    for (uint32_t i = 0; i < choosing->count; i++) {
-        if (!has_say(choosing, setting, i))
+    json_t *told cleanup(json_release) = json_object();
+    route53_each(record, wiring->plans)
+        if (is_live(record))
+            json_object_set_new_nocheck(told, wiring_place(wiring, record, record->line),
+                                        json_true());
+    route53_each(record, wiring->plans) {
+        const char *place =
+            route53_is_routed(record) ? wiring_place(wiring, record, record->line) : NULL;
+        if (place == NULL || json_object_get(told, place) != NULL)
             continue;
-        const struct route53_resource *route = &choosing->routes[i];
-        struct route53_value value = spell(choosing, setting, route);
-        const char *place = place_of(choosing, route, value.line);
-        const char *text = value.text != NULL ? value.text : setting->standard;
-        if (value.text == NULL && value.doubt == NULL)
-            place = keep(choosing, text_new("%s, by default,", place));
-        if (value.doubt == NULL && value.text != NULL && source == NULL)
-            value.doubt = find_mistake(choosing, setting->key, text);
-        if (value.doubt != NULL) {
-            refuse(choosing, setting, keep(choosing, text_new("%s: %s", place, value.doubt)));
-            return;
-        }
-        if (agreed != NULL && strcmp(agreed, text) != 0) {
-            refuse(choosing, setting,
-                   keep(choosing, text_new("the files disagree: %s has %.80s, and %s has %.80s",
-                                           first, agreed, place, text)));
-            return;
-        }
-        agreed = text;
-        first = first != NULL ? first : place;
-        bool is_alias = setting->field == ROUTE53_TTL && route53_has(route, ROUTE53_ALIAS);
-        if (source == NULL && value.text != NULL)
-            source = keep(choosing, text_new("%s%s", place, is_alias ? ", an alias record" : ""));
+        json_object_set_new_nocheck(told, place, json_true());
+        buf_printf(to,
+                   WIRING_PREFIX "%s is left out, because its Condition %.80s is false. To deploy "
+                                 "it, give the template's values with --parameters.\n",
+                   place, record->absent);
     }
-    if (source != NULL)
-        json_object_set_new(choosing->chosen, setting->key, text_json_new(agreed));
-    buf_printf(choosing->report, PREFIX "%s=%s from %s\n", setting->key,
-               source != NULL ? agreed : setting->standard,
-               source != NULL ? source : "the preset route53");
+}
+
+/* ---- Records ---- */
+
+static bool has_same(const struct route53_resource *a, const struct route53_resource *b,
+                     enum route53_field field)
+{
+    const char *of_a = a->values[field].text, *of_b = b->values[field].text;
+    return of_a == of_b || (of_a != NULL && of_b != NULL && strcasecmp(of_a, of_b) == 0);
+}
+
+/* Whether the record only repeats those that count: for IPv6, or in a further stack of a template
+ * that is deployed just once. Such a template has several records of the name, or the same set. */
+static bool repeats(const struct route53_resource *record, const struct route53_resource **kept,
+                    uint32_t count)
+{
+    uint32_t in_one_stack = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const bool is_copy =
+            strcmp(kept[i]->file, record->file) == 0 && kept[i]->stack != record->stack;
+        if (!has_same(kept[i], record, ROUTE53_RECORD_TYPE) ||
+            (is_copy && has_same(kept[i], record, ROUTE53_SET)))
+            return true;
+        in_one_stack += is_copy && kept[i]->stack == kept[0]->stack;
+    }
+    return in_one_stack > 1 && record->is_assumed;
+}
+
+/* An alias has the TTL of the record that it leads to, or else that of AWS's own names. */
+static void note_ttl(struct walk *walk, const struct route53_resource *record,
+                     struct wiring_target target)
+{
+    struct wiring *wiring = &walk->wiring;
+    const bool is_alias = route53_has(record, ROUTE53_ALIAS);
+    const struct route53_resource *own = is_alias ? target.with_ttl : record;
+    if (own == NULL && target.routed != NULL)
+        return;
+    const char *ttl =
+        own != NULL ? wiring_number(wiring, own, ROUTE53_TTL, "ttl", ALIAS_TTL, "") : ALIAS_TTL;
+    if (ttl == NULL || strtod(ttl, NULL) <= walk->ttl)
+        return;
+    walk->ttl = strtod(ttl, NULL);
+    walk->ttl_source = own != NULL ? wiring_place(wiring, own, own->values[ROUTE53_TTL].line)
+                                   : wiring_text(wiring, "%s, an alias record",
+                                                 wiring_place(wiring, record, record->line));
+    wiring_try(wiring, own != NULL ? own : record, json_pack("{s:s+}", "ttl", ttl, "s"));
+}
+
+static void put_policy(struct wiring *wiring, const struct route53_resource *record, json_t *to)
+{
+    const char *failover = wiring_value(wiring, record, ROUTE53_FAILOVER, NULL, NULL);
+    const char *latency = wiring_value(wiring, record, ROUTE53_LATENCY, NULL, NULL);
+    const char *weight = wiring_number(wiring, record, ROUTE53_WEIGHT, NULL, NULL, "");
+    if (latency != NULL && region_id_find(bytes_text(latency)) == REGION_ID_NONE)
+        wiring_refuse(wiring, record, "no AWS Region is named '%.64s'", latency);
+    else if (latency != NULL)
+        latency = wiring_region(wiring, record, region_id_find(bytes_text(latency)), latency);
+    json_object_update_new(to, json_pack("{s:s*, s:s*, s:s*}", "failover",
+                                         failover != NULL ? wiring_host(wiring, failover) : NULL,
+                                         "latency", latency, "weight", weight));
+}
+
+/* Returns the one Region that the records of the name lead to, or NULL. */
+static const char *find_only_region(const struct wiring *wiring, const char *name)
+{
+    const char *only = NULL;
+    json_each(record, wiring->records) {
+        const char *region = json_get_text(record, "region");
+        if (!json_has_text(record, "name", name))
+            continue;
+        if (region == NULL || (only != NULL && strcmp(only, region) != 0))
+            return NULL;
+        only = region;
+    }
+    return only;
+}
+
+static void add_name(struct walk *walk, const struct route53_resource *from, const char *name);
+
+static void put_target(struct walk *walk, const struct route53_resource *record,
+                       struct wiring_target target, json_t *to)
+{
+    struct wiring *wiring = &walk->wiring;
+    const bool evaluates = wiring_is_true(wiring, record, ROUTE53_TARGET_HEALTH);
+    const char *latency = json_get_text(to, "latency"), *region = NULL, *alias = NULL;
+    json_t *ids = json_array();
+    if (target.region == REGION_ID_NONE && latency != NULL)
+        target.region = region_id_find(bytes_text(latency));
+    if (target.routed != NULL) {
+        add_name(walk, record, alias = name_of(wiring, target.routed));
+        region = find_only_region(wiring, alias);
+    } else if (strstr(target.host, ".cloudfront.net") ||
+               strstr(target.host, ".awsglobalaccelerator.com")) {
+        wiring_refuse(wiring, record,
+                      "it leads to CloudFront or Global Accelerator, which Tidemark does not play");
+    } else {
+        region = wiring_region(wiring, record, target.region, target.host);
+    }
+    wiring_add_check(wiring, record, region, ids);
+    if (evaluates && target.checked != NULL)
+        wiring_add_check(wiring, target.checked, region, ids);
+    if (evaluates && target.evaluates && alias == NULL && region != NULL)
+        wiring_add_target_check(wiring, record, target.host, region, ids);
+    json_object_update_new(to, json_pack("{s:s*, s:s*, s:s*, s:O*}", "region",
+                                         alias == NULL ? region : NULL, "alias", alias,
+                                         "evaluate_target_health",
+                                         alias && evaluates && target.evaluates ? "true" : NULL,
+                                         "checks", json_array_size(ids) > 0 ? ids : NULL));
+    json_decref(ids);
+}
+
+static json_t *make_record(struct walk *walk, const struct route53_resource *record,
+                           const char *name)
+{
+    struct wiring *wiring = &walk->wiring;
+    json_t *json = json_object();
+    json_object_update_new(json,
+                           json_pack("{s:s, s:s}", "id", wiring_id(wiring, record), "name", name));
+    if (find_unplayable(record) != NULL)
+        wiring_refuse(wiring, record, "%s", find_unplayable(record));
+    put_policy(wiring, record, json);
+    const char *host = wiring_value(wiring, record, ROUTE53_ALIAS, NULL,
+                                    wiring_value(wiring, record, ROUTE53_VALUES, NULL, NULL));
+    if (host == NULL)
+        wiring_refuse(wiring, record, "the record has no target");
+    const struct wiring_target target = wiring_follow(wiring, record, host != NULL ? host : "");
+    note_ttl(walk, record, target);
+    put_target(walk, record, target, json);
+    return json;
+}
+
+/* Refuses two records that clash only because the files do not tell where their stacks are. */
+static void check_pair(struct wiring *wiring, const struct route53_resource *a, const json_t *of_a,
+                       const struct route53_resource *b, const json_t *of_b)
+{
+    const char *host = wiring_answer(b), *slash = strrchr(b->file, '/');
+    const bool in_two_files = strcmp(a->file, b->file) != 0;
+    const bool same_region =
+        json_equal(json_object_get(of_a, "region"), json_object_get(of_b, "region"));
+    const bool same_role =
+        json_equal(json_object_get(of_a, "failover"), json_object_get(of_b, "failover"));
+    if (wiring->error.len > 0 || (!a->is_assumed && !b->is_assumed))
+        return;
+    if (same_role && !in_two_files && a->stack != b->stack)
+        wiring_refuse(
+            wiring, b,
+            "it is the %s record in both %s and %s: give each Region's values with " EACH_REGION,
+            json_get_text(of_b, "failover"), region_id_name(a->region), region_id_name(b->region));
+    else if (in_two_files ? same_region || same_role
+                          : same_region && strcmp(wiring_answer(a), host) != 0 &&
+                                (strstr(wiring_answer(a), ROUTE53_STAND_IN) ||
+                                 strstr(host, ROUTE53_STAND_IN)))
+        wiring_refuse(wiring, b,
+                      "the files do not tell in which Region this template is deployed: say so for "
+                      "each template, as in --routing %s=REGION",
+                      slash != NULL ? slash + 1 : b->file);
+}
+
+/* Puts the name's records before those of the names that they lead to. The primary comes first. */
+static void add_name(struct walk *walk, const struct route53_resource *from, const char *name)
+{
+    struct wiring *wiring = &walk->wiring;
+    const struct route53_resource *kept[ROUTE_RECORDS_MAX];
+    uint32_t count = 0;
+    if (json_is_false(json_object_get(walk->names, name)))
+        wiring_refuse(wiring, from, "its alias leads back to it");
+    else if (json_object_size(walk->names) == ROUTE_RECORDS_MAX)
+        wiring_refuse(wiring, from, "Tidemark plays at most %d records", ROUTE_RECORDS_MAX);
+    if (json_object_get(walk->names, name) != NULL ||
+        json_object_size(walk->names) == ROUTE_RECORDS_MAX)
+        return;
+    json_object_set_new_nocheck(walk->names, name, json_false());
+    route53_each(record, wiring->plans) {
+        if (!wiring_is_named(record, name) || strcmp(name_of(wiring, record), name) != 0 ||
+            (!route53_is_routed(record) && !route53_has(record, ROUTE53_SET)) ||
+            repeats(record, kept, count))
+            continue;
+        if (count == ROUTE_RECORDS_MAX)
+            wiring_refuse(wiring, record, "Tidemark plays at most %d records", ROUTE_RECORDS_MAX);
+        else
+            kept[count++] = record;
+    }
+    for (uint32_t i = 1; i < count; i++) {
+        const struct route53_resource *record = kept[i];
+        if (strcasecmp(wiring_value(wiring, record, ROUTE53_FAILOVER, NULL, ""), "PRIMARY") == 0 &&
+            !has_same(record, kept[0], ROUTE53_FAILOVER)) {
+            kept[i] = kept[0];
+            kept[0] = record;
+        }
+    }
+    json_t *made = json_array();
+    for (uint32_t i = 0; i < count; i++) {
+        json_array_append_new(made, make_record(walk, kept[i], name));
+        for (uint32_t j = 0; j < i; j++)
+            check_pair(wiring, kept[j], json_array_get(made, j), kept[i], json_array_get(made, i));
+    }
+    json_array_extend(made, wiring->records);
+    json_decref(wiring->records);
+    wiring->records = made;
+    json_object_set_new_nocheck(walk->names, name, json_true());
+}
+
+/* ---- The whole ---- */
+
+static void report_records(const struct wiring *wiring)
+{
+    json_each(record, wiring->records) {
+        const json_t *checks = json_object_get(record, "checks");
+        buf_printf(wiring->report, WIRING_PREFIX "%s: %s leads to %s, ",
+                   json_get_text(record, "name"), json_get_text(record, "id"),
+                   json_get_text_or(record, "region", json_get_text(record, "alias")));
+        buf_append_text(wiring->report, checks != NULL ? "with the check " : "without a check");
+        json_each(id, checks)
+            buf_printf(wiring->report, "%s%s", id_at > 0 ? " and " : "", json_string_value(id));
+        buf_append_u8(wiring->report, '\n');
+    }
+}
+
+static void refuse_lack(struct wiring *wiring)
+{
+    route53_each(route, wiring->plans)
+        if (find_unplayable(route) != NULL)
+            wiring_refuse(wiring, route, "%s", find_unplayable(route));
+    report_absent(wiring, &wiring->error);
+    if (wiring->error.len == 0)
+        buf_append_text(&wiring->error,
+                        WIRING_PREFIX "the files of --tables have no failover, latency or "
+                                      "weighted record: add the file that has your records\n");
+}
+
+static void walk_files(struct walk *walk, json_t *service)
+{
+    struct wiring *wiring = &walk->wiring;
+    const struct route53_resource *first = NULL;
+    uint32_t count = 0;
+    route53_each(record, wiring->plans) {
+        first = first == NULL && is_live(record) ? record : first;
+        count += is_live(record) || route53_has(record, ROUTE53_SET);
+    }
+    if (wiring->plans->routes.lacks_some || count > ROUTED_MAX)
+        buf_printf(&wiring->error,
+                   WIRING_PREFIX
+                   "the files have more than %d records with a routing policy, more than %d "
+                   "records, checks and alarms, or too many references between them: give "
+                   "fewer files\n",
+                   ROUTED_MAX, ROUTES_MAX);
+    else if (first == NULL)
+        refuse_lack(wiring);
+    if (wiring->error.len > 0)
+        return;
+    add_name(walk, first, wiring->name = choose_name(wiring));
+    const char *given = json_get_text(wiring->given, "ttl");
+    if (given == NULL && walk->ttl >= 0)
+        json_object_set_new(service, "ttl", json_sprintf("%.15gs", walk->ttl));
+    if (wiring->error.len == 0 && json_object_get(wiring->given, "policy") == NULL)
+        report_records(wiring);
+    wiring_settle_checks(wiring, service);
+    if (given != NULL || walk->ttl >= 0)
+        buf_printf(wiring->report, WIRING_PREFIX "ttl=%s from %s\n",
+                   json_get_text_or(service, "ttl", given),
+                   given ? "your setting" : walk->ttl_source);
+    report_absent(wiring, wiring->error.len > 0 ? &wiring->error : wiring->report);
+    route53_each(route, wiring->plans)
+        if (find_unplayable(route) != NULL && route->kind == ROUTE53_RECORD && route->doubt != NULL)
+            wiring_refuse(wiring, route, "%s", route->doubt);
+    if (json_object_get(wiring->given, "policy") != NULL) { /* it replaces the wiring */
+        buf_reset(&wiring->error);
+        return;
+    }
+    json_object_set(service, "records", wiring->records);
+    json_object_set(service, "checks", wiring->checks);
+    wiring_try(wiring, first, json_copy(service));
 }
 
 json_t *route53_routing_choose(const struct table_plans *plans, const json_t *given,
                                struct buf *report, struct buf *error)
 {
-    if (plans->lacks_routes) {
-        buf_printf(error,
-                   PREFIX "the files have more than %d health checks and records with a routing "
-                          "policy, or too many references between them: give fewer files, or use "
-                          "--routing route53 with your own settings\n",
-                   ROUTES_MAX);
-        return NULL;
-    }
-    json_t *chosen cleanup(json_release) = json_object();
-    struct choosing choosing = {.routes = plans->routes,
-                                .count = plans->route_count,
-                                .given = given,
-                                .chosen = chosen,
-                                .report = plans->has_routing ? report : error,
-                                .error = error};
-    size_t error_len = error->len;
-    find_roles(&choosing);
-    if (!plans->has_routing)
-        buf_append_text(error, PREFIX "the files of --tables have no record with failover or "
-                                      "latency routing: add the file that has your Route 53 "
-                                      "records, or use --routing route53\n");
-    for (size_t i = 0; i < array_len(settings) && plans->has_routing; i++) {
-        const char *own = json_get_text(given, settings[i].key);
-        if (own != NULL)
-            buf_printf(report, PREFIX "%s=%s from your setting\n", settings[i].key, own);
-        else
-            choose(&choosing, &settings[i]);
-    }
-    report_gaps(&choosing);
-    arena_deinit(&choosing.arena);
-    return error->len == error_len ? steal(&chosen) : NULL;
+    json_t *service cleanup(json_release) = json_object();
+    struct walk walk = {{plans, given, .records = json_array(), .checks = json_array(),
+                         .sources = json_object(), .report = report},
+                        json_object(),
+                        .ttl = -1};
+    walk_files(&walk, service);
+    const bool good = walk.wiring.error.len == 0;
+    if (!good)
+        buf_printf(error, "%s" WIRING_INSTEAD "\n", buf_text(&walk.wiring.error));
+    json_t *const owned[] = {walk.wiring.records, walk.wiring.checks, walk.wiring.sources,
+                             walk.names};
+    for (size_t i = 0; i < array_len(owned); i++)
+        json_decref(owned[i]);
+    buf_deinit(&walk.wiring.error);
+    arena_deinit(&walk.wiring.arena);
+    return good ? steal(&service) : NULL;
 }

@@ -1,22 +1,25 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The routes of a template. Only a deployment knows a check's ID, so its evaluation fails, and the
- * name that it failed on says which check is meant. A check also gets the names of the outputs and
- * exports that carry its ID to other stacks. */
+/* The routing resources of a template. A template without a Region of its own is evaluated for each
+ * Region of the service, and route53_routing.c drops the records that this has repeated. A stack
+ * finds the exports of others from an earlier reading of all files. */
 
 #include "chaos/template/route53_readers.h"
 
+#include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/template/route53.h"
 #include "chaos/template/template_internal.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
 
-#define CHECK_TYPE "AWS::Route53::HealthCheck"
-#define GROUP_TYPE "AWS::Route53::RecordSetGroup"
+#define IMPLICIT_API "ServerlessRestApi" /* that SAM makes of a function's events */
+#define IMPLICIT_STAGE "Prod"
 
 struct stack {
     struct template_scope scope;
-    const char *file;
-    uint32_t first; /* the index of its first route, which also tells the stack from others */
+    struct template_scope *own;     /* `scope`, for the hooks that get it as a constant */
+    struct route53_resource common; /* what all its resources share */
 };
 
 static bool has_type(const struct node *resource, const char *type)
@@ -24,166 +27,323 @@ static bool has_type(const struct node *resource, const char *type)
     return node_has_text(node_find(resource, "Type"), type);
 }
 
-static bool is_route(const struct node *resource)
+static const struct route53_type *type_of(const struct node *resource)
 {
-    return has_type(resource, CHECK_TYPE) || has_type(resource, GROUP_TYPE) ||
-           has_type(resource, "AWS::Route53::RecordSet");
+    const struct node *type = node_find(resource, "Type");
+    return route53_find_type(type != NULL ? type->text : NULL);
 }
 
-static const char *copy_reason(struct stack *stack)
+static bool is_record(const struct node *resource)
 {
-    return bytes_copy_text(stack->scope.arena, bytes_text(stack->scope.reason));
+    return type_of(resource) != NULL && type_of(resource)->kind == ROUTE53_RECORD;
 }
 
-/* Evaluates the value at a path below the mapping. */
-static struct route53_value read_value(struct stack *stack, const struct node *node,
+static const char *copy_reason(struct template_scope *scope)
+{
+    return bytes_copy_text(scope->arena, bytes_text(scope->reason));
+}
+
+/* ---- Values ---- */
+
+static struct route53_value read_value(struct template_scope *scope, const struct node *node,
+                                       const char *path);
+
+/* An element is a text, or a dimension of a metric. */
+static struct route53_value read_list(struct template_scope *scope, const struct node *list)
+{
+    json_t *texts = plans_own(scope->plans, json_array());
+    for (const struct node *at = list->first; at != NULL; at = at->next) {
+        const bool is_pair = node_find(at, "Name") != NULL;
+        const struct route53_value name = read_value(scope, at, is_pair ? "Name" : ""),
+                                   value = is_pair ? read_value(scope, at, "Value") : name;
+        if (name.doubt != NULL || value.doubt != NULL)
+            return name.doubt != NULL ? name : value;
+        if (name.text != NULL && value.text != NULL)
+            json_array_append_new(texts, is_pair ? json_sprintf("%s=%s", name.text, value.text)
+                                                 : json_string(name.text));
+    }
+    return (struct route53_value){json_string_value(json_array_get(texts, 0)), .list = texts};
+}
+
+/* Evaluates the value at a path below the node. */
+static struct route53_value read_value(struct template_scope *scope, const struct node *node,
                                        const char *path)
 {
     uint32_t line = 0;
-    while (node != NULL && *path != 0) {
+    for (;;) {
+        if (node != NULL && node->repeated)
+            return (struct route53_value){NULL, "a key is here twice", .line = line};
+        if (!template_evaluate(scope, node, &node))
+            return (struct route53_value){NULL, copy_reason(scope), .line = line};
+        if (node == NULL || *path == 0)
+            break;
+        if (node->kind == NODE_LIST) {
+            node = node->first;
+            continue;
+        }
         char *key cleanup(text_release) = xstrndup(path, strcspn(path, "."));
         path += strlen(key) + (path[strlen(key)] == '.');
         node = node_find_merged(node, key);
         line = node != NULL ? node->key_line : 0;
-        if (node != NULL && node->repeated)
-            return (struct route53_value){NULL, "a key is here twice", line};
-        if (!template_evaluate(&stack->scope, node, &node))
-            return (struct route53_value){NULL, copy_reason(stack), line};
     }
-    const char *text = node == NULL         ? NULL
-                       : node->text != NULL ? template_scalar_text(&stack->scope, node)
-                                            : ROUTE53_COLLECTION;
-    return (struct route53_value){text != NULL && *text != 0 ? text : NULL, NULL, line};
+    struct route53_value value = {0};
+    if (node != NULL && node->kind == NODE_LIST)
+        value = read_list(scope, node);
+    else if (node != NULL && node->text == NULL)
+        value.doubt = "expected a text, but this is a mapping";
+    else if (node != NULL && *node->text != 0)
+        value.text = template_scalar_text(scope, node);
+    value.line = line;
+    return value;
 }
 
-/* ---- The names of checks ---- */
+/* ---- References ---- */
 
-static const char *join_name(struct stack *stack, const char *prefix, const char *name)
+/* template_scope.import */
+static bool import(const struct template_scope *scope, const char *name, struct buf *to)
 {
-    char *text cleanup(text_release) = text_new("%s.%.256s", prefix, name);
-    return bytes_copy_text(stack->scope.arena, bytes_text(text));
+    struct plan_routes *routes = &scope->plans->routes;
+    char *regional cleanup(text_release) = text_new("%s:%s", region_id_name(scope->region), name);
+    routes->has_imports = true;
+    buf_append_text(to, json_get_text_or(routes->imports, regional,
+                                         json_get_text_or(routes->imports, name, "")));
+    return to->len > 0;
 }
 
-static const char *own_name(struct stack *stack, const char *logical_id)
+/* Returns the property that Ref gives for the resource, if the template itself knows that. */
+static const char *find_own_name(struct template_scope *scope, const struct node *resource)
 {
-    char *prefix cleanup(text_release) = text_new("stack %u", stack->first);
-    return join_name(stack, prefix, logical_id);
+    const struct route53_type *type = type_of(resource);
+    const char *key = type == NULL                              ? NULL
+                      : type->kind == ROUTE53_RECORD            ? "Properties.Name"
+                      : type->kind == ROUTE53_METRIC_ALARM      ? "Properties.AlarmName"
+                      : strstr(type->in_template, "::Stage")    ? "Properties.StageName"
+                      : strstr(type->in_template, "DomainName") ? "Properties.DomainName"
+                                                                : NULL;
+    return key != NULL ? read_value(scope, resource, key).text : NULL;
 }
 
-/* Returns the name of the check whose ID the node gives. NULL: that is not known. */
-static const char *trace(struct stack *stack, const struct node *node)
+/* template_scope.refer. A nested stack has the attribute Outputs.NAME, the CDK's reader of exports
+ * has one for each export, and an API of SAM has Stage and DomainName. */
+static bool refer(const struct template_scope *given, const char *name, struct buf *to)
 {
-    struct template_scope *scope = &stack->scope;
-    const struct node *value;
-    scope->unknown_name = NULL;
-    if (template_evaluate(scope, node, &value))
-        return NULL;
-    const struct node *output = node_find(scope->failed, "OutputName"); /* Fn::GetStackOutput */
-    if (output != NULL && output->text != NULL)
-        return join_name(stack, "Outputs", output->text);
-    const char *name = scope->unknown_name;
-    if (name == NULL)
-        return NULL;
+    const struct stack *stack = container_of(given, const struct stack, scope);
     char *id cleanup(text_release) = xstrndup(name, strcspn(name, "."));
-    const struct node *resource = scope_find_in(scope, "Resources", id);
-    if (has_type(resource, CHECK_TYPE))
-        return own_name(stack, id);
-    /* A nested stack has the attribute Outputs.NAME, and the CDK's reader one for each export. */
-    return resource != NULL && name[strlen(id)] == '.' ? name + strlen(id) + 1 : name;
+    const char *attribute = name + strlen(id) + (name[strlen(id)] == '.'), *own = NULL;
+    const struct node *resource = scope_find_in(given, "Resources", id);
+    const struct route53_type *type = type_of(resource);
+    if (strncmp(attribute, "Outputs.", 8) == 0 || *attribute == '/')
+        return import(given, attribute, to);
+    if (resource == NULL && strncmp(id, "Serverless", 10) == 0)
+        type = route53_find_type("AWS::Serverless::Api");
+    else if (resource == NULL && strstr(attribute, "Url") == NULL) /* SAM makes FUNCTIONUrl */
+        return false;
+    if (strcmp(name, IMPLICIT_API IMPLICIT_STAGE "Stage") == 0 ||
+        strcmp(name, IMPLICIT_API ".Stage") == 0)
+        own = IMPLICIT_STAGE;
+    else if (strcmp(attribute, "Stage") == 0)
+        own = read_value(stack->own, resource, "Properties.StageName").text;
+    else if (*attribute == 0)
+        own = find_own_name(stack->own, resource);
+    if (strcmp(attribute, "DistributionDomainName") == 0)
+        type = route53_find_type("AWS::CloudFront::Distribution");
+    const bool is_rest = strcmp(id, IMPLICIT_API) == 0 ||
+                         has_type(resource, "AWS::Serverless::Api") ||
+                         has_type(resource, "AWS::ApiGateway::RestApi");
+    char *label cleanup(text_release) =
+        text_new("%s-%u%s", id, stack->common.stack, is_rest ? ROUTE53_REST_API : "");
+    if (own != NULL)
+        buf_append_text(to, own);
+    else
+        route53_make_up(type, label, attribute, region_id_name(given->region), to);
+    return true;
 }
 
-/* Gives a further name to the check of this stack whose ID the node gives, if there is one. */
-static void add_name(struct stack *stack, const struct node *node, const char *name)
+static void export(struct stack *stack, const char *prefix, const char *name,
+                   const struct node *node)
 {
-    struct table_plans *plans = stack->scope.plans;
-    const char *own = trace(stack, node);
-    for (uint32_t i = stack->first; own != NULL && i < plans->route_count; i++)
-        if (plans->routes[i].is_check && json_object_get(plans->routes[i].check_names, own) != NULL)
-            route53_add_name(&plans->routes[i], name);
+    json_t *exports = stack->scope.plans->routes.exports;
+    const char *text = name != NULL ? read_value(&stack->scope, node, "").text : NULL;
+    if (text == NULL)
+        return;
+    char *key cleanup(text_release) =
+        text_new("%s:%s%s", region_id_name(stack->scope.region), prefix, name);
+    json_object_update_missing_new(exports,
+                                   json_pack("{s:s, s:s}", key, text, strchr(key, ':') + 1, text));
 }
 
 /* The CDK exports to another Region through a custom resource with WriterProps. */
 static void add_exports(struct stack *stack, const struct node *resources)
 {
-    const struct node *outputs = node_find(stack->scope.root, "Outputs");
-    for (const struct node *at = outputs ? outputs->first : NULL; at && at->key; at = at->next) {
-        add_name(stack, node_find(at, "Value"), join_name(stack, "Outputs", at->key));
-        add_name(stack, node_find(at, "Value"), read_value(stack, at, "Export.Name").text);
+    for (const struct node *at = node_find_first(stack->scope.root, "Outputs"); at && at->key;
+         at = at->next) {
+        export(stack, "Outputs.", at->key, node_find(at, "Value"));
+        export(stack, "", read_value(&stack->scope, at, "Export.Name").text,
+               node_find(at, "Value"));
     }
-    for (const struct node *writer = resources->first; writer != NULL; writer = writer->next) {
-        const struct node *exports =
-            node_find(node_find(node_find(writer, "Properties"), "WriterProps"), "exports");
-        for (const struct node *at = exports ? exports->first : NULL; at != NULL; at = at->next)
-            add_name(stack, at, at->key);
-    }
+    for (const struct node *writer = resources->first; writer != NULL; writer = writer->next)
+        for (const struct node *at = node_find_first(
+                 node_find(node_find(writer, "Properties"), "WriterProps"), "exports");
+             at != NULL; at = at->next)
+            export(stack, "", at->key, at);
 }
 
 /* ---- Resources ---- */
 
-/* `route` has the place of the resource, and any doubt about its Condition. */
-static void read_route(struct stack *stack, struct route53_resource route,
-                       const struct node *written)
+static void add_route(struct stack *stack, struct route53_resource route,
+                      const struct node *written)
 {
     const struct node *properties;
-    bool is_known = template_evaluate(&stack->scope, written, &properties);
+    if (!template_evaluate(&stack->scope, written, &properties))
+        route.doubt = copy_reason(&stack->scope);
     for (uint32_t i = 0; i < ROUTE53_FIELD_COUNT; i++)
-        if (route53_paths[i].of_check == route.is_check)
-            route.values[i] = read_value(stack, properties, route53_paths[i].in_template);
-    if (!is_known)
-        route.doubt = copy_reason(stack);
-    else if (!route.is_check && !route53_fails_over(&route))
-        route.doubt = NULL; /* it does not count either way */
-    struct route53_resource *kept = route53_add(stack->scope.plans, &route);
-    if (kept != NULL)
-        route53_add_name(kept, route.is_check
-                                   ? own_name(stack, route.name)
-                                   : trace(stack, node_find_merged(properties, "HealthCheckId")));
+        if (route53_paths[i].kind == route.kind)
+            route.values[i] = read_value(&stack->scope, properties, route53_paths[i].in_template);
+    if (properties != NULL && route.kind == ROUTE53_RECORD && !route53_has(&route, ROUTE53_SET) &&
+        !route53_is_routed(&route))
+        route.doubt = NULL; /* it routes nobody either way */
+    route53_add(stack->scope.plans, &route);
+}
+
+static void add_record_group(struct stack *stack, struct route53_resource route,
+                             const struct node *properties)
+{
+    struct template_scope *scope = &stack->scope;
+    const struct node *records = NULL;
+    if (!template_evaluate(scope, properties, &properties) ||
+        !template_evaluate(scope, node_find_merged(properties, "RecordSets"), &records)) {
+        route.doubt = copy_reason(scope);
+        route53_add(scope->plans, &route);
+    }
+    for (const struct node *at = records ? records->first : NULL; at != NULL; at = at->next) {
+        route.line = at->line;
+        add_route(stack, route, at);
+    }
+}
+
+/* Adds the record that SAM makes of an API's Domain.Route53. */
+static void add_domain(struct stack *stack, struct route53_resource route, const struct node *api)
+{
+    static const struct {
+        enum route53_field field;
+        const char *path;
+    } paths[] = {{ROUTE53_NAME, "Domain.DomainName"},
+                 {ROUTE53_SET, "Domain.Route53.SetIdentifier"},
+                 {ROUTE53_LATENCY, "Domain.Route53.Region"},
+                 {ROUTE53_TARGET_HEALTH, "Domain.Route53.EvaluateTargetHealth"}};
+    struct buf host cleanup(buf_deinit) = {0};
+    const struct node *domain;
+    if (!template_evaluate(&stack->scope, node_find(api, "Domain"), &domain) ||
+        node_find(domain, "Route53") == NULL)
+        return;
+    for (size_t i = 0; i < array_len(paths); i++)
+        route.values[paths[i].field] = read_value(&stack->scope, api, paths[i].path);
+    route53_make_up(route53_find_type("AWS::ApiGateway::DomainName"), route.name, "",
+                    region_id_name(route.region), &host);
+    route.kind = ROUTE53_RECORD;
+    route.values[ROUTE53_ALIAS].text = buf_text(&host);
+    route53_add(stack->scope.plans, &route);
 }
 
 static void read_resource(struct stack *stack, const struct node *resource)
 {
     struct template_scope *scope = &stack->scope;
-    const struct node *properties = node_find(resource, "Properties"), *records;
-    struct route53_resource route = {stack->file, resource->key, resource->key_line,
-                                     .is_check = has_type(resource, CHECK_TYPE)};
+    const struct node *properties = node_find(resource, "Properties");
+    struct route53_resource route = stack->common;
     bool included;
+    route.kind = type_of(resource)->kind;
+    route.name = resource->key;
+    route.line = resource->key_line;
     if (!template_includes(scope, resource, &included))
-        route.doubt = copy_reason(stack);
+        route.doubt = copy_reason(scope);
     else if (!included)
-        return;
-    if (!has_type(resource, GROUP_TYPE)) {
-        read_route(stack, route, properties);
-    } else if (template_evaluate(scope, properties, &properties) &&
-               template_evaluate(scope, node_find_merged(properties, "RecordSets"), &records)) {
-        for (const struct node *at = records ? records->first : NULL; at != NULL; at = at->next) {
-            route.line = at->line;
-            read_route(stack, route, at);
-        }
-    } else {
-        route.doubt = copy_reason(stack);
-        route53_add(scope->plans, &route);
-    }
+        route.absent = read_value(scope, node_find(resource, "Condition"), "").text;
+    char *name cleanup(text_release) = text_new(
+        "%s%s", resource->key, route.kind == ROUTE53_ROUTING_CONTROL ? ".RoutingControlArn" : "");
+    const struct node *id = scope_given_value(scope, resource, name);
+    route.id = id != NULL ? id->text : NULL;
+    if (has_type(resource, "AWS::Route53::RecordSetGroup"))
+        add_record_group(stack, route, properties);
+    else if (route.kind != ROUTE53_TARGET)
+        add_route(stack, route, properties);
+    if (strstr(type_of(resource)->in_template, "::Serverless::") != NULL)
+        add_domain(stack, route, properties);
+}
+
+static void add_globals(struct stack *stack, const struct node *globals)
+{
+    struct route53_resource route = stack->common;
+    route.kind = ROUTE53_STAGE;
+    route.name = "Globals";
+    route.line = globals != NULL ? globals->key_line : 1;
+    add_domain(stack, route, node_find(globals, "Api"));
+    add_domain(stack, route, node_find(globals, "HttpApi"));
+    route.values[ROUTE53_STAGE_NAME].text = IMPLICIT_STAGE;
+    if (node_find(stack->scope.root, "Transform") != NULL)
+        route53_add(stack->scope.plans, &route);
 }
 
 /* Has steps and memory of its own, so that the limits of tables and resources stay theirs. */
-void route53_read_template(const struct template_scope *of_tables, const char *file)
+static void read_stack(const struct template_scope *of_tables, struct route53_resource common)
 {
-    struct table_plans *plans = of_tables->plans;
+    struct plan_routes *routes = &of_tables->plans->routes;
     const struct node *resources = node_find(of_tables->root, "Resources");
     struct arena arena cleanup(arena_deinit);
     arena_init(&arena);
-    struct stack stack = {*of_tables, file, plans->route_count};
+    struct stack stack = {*of_tables, &stack.scope, common};
+    stack.common.stack = ++routes->stack_count;
     stack.scope.arena = &arena;
-    stack.scope.steps = plans->route_steps;
+    stack.scope.steps = routes->steps;
+    stack.scope.region = common.region;
+    stack.scope.given_region = NULL;
+    stack.scope.refer = refer;
+    stack.scope.import = import;
     for (const struct node *at = resources->first; at != NULL; at = at->next) {
-        if (is_route(at))
+        struct route53_resource loop = stack.common;
+        loop.name = at->key;
+        loop.line = at->key_line;
+        loop.doubt = "Tidemark does not expand Fn::ForEach";
+        if (type_of(at) != NULL)
             read_resource(&stack, at);
-        else if (strncmp(at->key, "Fn::ForEach", 11) == 0 && template_holds(at, is_route))
-            route53_add(
-                plans, &(struct route53_resource){file, at->key, at->key_line,
-                                                  .doubt = "Tidemark does not expand Fn::ForEach"});
+        else if (strncmp(at->key, "Fn::ForEach", 11) == 0 && template_holds(at, is_record))
+            route53_add(of_tables->plans, &loop);
     }
-    if (plans->route_count > stack.first)
+    add_globals(&stack, node_find(of_tables->root, "Globals"));
+    if (routes->exports != NULL)
         add_exports(&stack, resources);
-    plans->route_steps = stack.scope.steps;
+    routes->steps = stack.scope.steps;
+    routes->lacks_some |= template_exhausted(&stack.scope);
+}
+
+/* Returns the Regions that the user has given parameters for, as REGION:NAME. */
+static uint64_t find_regions_of_parameters(const struct table_plans *plans)
+{
+    uint64_t regions = 0;
+    json_each_member(name, value, plans->parameters)
+        regions |= UINT64_C(1) << region_id_find(bytes_make(name, strcspn(name, ":")));
+    return regions & ~(UINT64_C(1) << REGION_ID_NONE);
+}
+
+void route53_read_template(const struct template_scope *of_tables, const char *file)
+{
+    const struct table_plans *plans = of_tables->plans;
+    const char *slash = strrchr(file, '/');
+    const char *place =
+        json_get_text_or(plans->routes.places, slash != NULL ? slash + 1 : file, "");
+    const uint16_t placed = region_id_find(bytes_text(place));
+    struct route53_resource common = {
+        .file = file,
+        .region = placed != REGION_ID_NONE ? placed : of_tables->region,
+        .is_assumed = placed == REGION_ID_NONE && of_tables->given_region == NULL &&
+                      of_tables->stack_region == NULL};
+    uint64_t others =
+        (plans->routes.regions |
+         (template_holds(of_tables->root, is_record) ? find_regions_of_parameters(plans) : 0)) &
+        ~(UINT64_C(1) << common.region);
+    if (placed == REGION_ID_NONE || plans->stack_region == NULL || placed == of_tables->region)
+        read_stack(of_tables, common);
+    for (; others != 0 && common.is_assumed; others &= others - 1) {
+        common.region = (uint16_t)__builtin_ctzll(others);
+        read_stack(of_tables, common);
+    }
 }

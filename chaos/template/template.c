@@ -313,7 +313,6 @@ const struct node *scope_given_value(struct template_scope *scope, const struct 
         value = buf_text(&reference);
     if (value != NULL)
         return scope_make_text(scope, at, bytes_text(value));
-    scope->unknown_name = name;
     return scope_fail(scope, at, "only a deployment knows %.80s" GIVE_IT, name, name);
 }
 

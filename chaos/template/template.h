@@ -41,11 +41,10 @@ struct template_scope {
     uint32_t depth, steps;
     const struct node *failed; /* the value that could not be evaluated last */
     char reason[400];
-    const char *unknown_name; /* the last name that only a deployment knows */
-    json_t *told;             /* its keys are the reasons that the user has been told */
+    json_t *told;           /* its keys are the reasons that the user has been told */
     json_t *read_by_tables; /* its keys are the replicas and auto scaling that tables have taken */
     bool has_destination;   /* a table has DESTINATION_PROPERTY, which resources.c reads */
-    template_refer *refer;  /* may be NULL */
+    template_refer *refer, *import; /* for a resource, and for an export; each may be NULL */
 };
 
 /* The node's value, whose children may still be functions. It has the node's key and line. *ret is

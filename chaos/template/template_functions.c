@@ -5,6 +5,7 @@
 
 #include <strings.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -15,14 +16,33 @@ static const struct node *call_ref(struct template_scope *scope, const struct no
     return name != NULL ? scope_named_value(scope, argument, name) : NULL;
 }
 
+static const struct node *import(struct template_scope *scope, const struct node *at,
+                                 const char *name)
+{
+    template_refer *refer = scope->refer;
+    scope->refer = scope->import; /* an export may have the name of a resource */
+    const struct node *value = scope_given_value(scope, at, name);
+    scope->refer = refer;
+    return value;
+}
+
 static const struct node *call_import(struct template_scope *scope, const struct node *argument)
 {
     const char *name = scope_text_of(scope, argument);
-    template_refer *refer = scope->refer;
-    scope->refer = NULL; /* an export may have the name of a resource */
-    const struct node *value = name != NULL ? scope_given_value(scope, argument, name) : NULL;
-    scope->refer = refer;
-    return value;
+    return name != NULL ? import(scope, argument, name) : NULL;
+}
+
+static const struct node *call_output(struct template_scope *scope, const struct node *argument)
+{
+    const struct node *output = node_find(argument, "OutputName"),
+                      *place = node_find(argument, "Region");
+    const char *name = output != NULL ? scope_text_of(scope, output) : NULL;
+    const char *region = place != NULL ? scope_text_of(scope, place) : "";
+    if (name == NULL || region == NULL || scope->import == NULL)
+        return scope_fail(scope, argument,
+                          "Tidemark does not evaluate GetStackOutput: write the value out");
+    char *key cleanup(text_release) = text_new("%s%sOutputs.%s", region, *region ? ":" : "", name);
+    return import(scope, argument, key);
 }
 
 static const struct node *join(struct template_scope *scope, const struct node *list,
@@ -205,6 +225,7 @@ const struct node *scope_call(struct template_scope *scope, const char *name,
         {"Sub", call_sub, 0, 0},
         {"GetAtt", call_attribute, 0, 0},
         {"ImportValue", call_import, 0, 0},
+        {"GetStackOutput", call_output, 0, 0},
         {"Join", call_join, 2, 2},
         {"Split", call_split, 2, 2},
         {"Select", call_select, 2, 2},

@@ -76,9 +76,6 @@ static void add_resource(struct terraform *terraform, const struct node *resourc
     if (node_has_text(node_find(resource, "mode"), "data") || strncmp(type, "aws_iam_", 8) == 0 ||
         strcmp(type, "aws_lambda_function") == 0)
         return;
-    route53_read_terraform(terraform->scope->plans,
-                           &(struct terraform_instance){terraform->reader->file, type, address,
-                                                        terraform->document, values});
     terraform->resources = arena_grow(terraform->scope->arena, terraform->resources,
                                       terraform->count, &terraform->cap, sizeof(struct resource));
     terraform->resources[terraform->count++] =
@@ -185,12 +182,10 @@ static const char *region_in(struct terraform *terraform, const char *arn)
 }
 
 /* Before Terraform 1.2, a module's key began with the module's name. NULL: it names no Region. */
-static const struct node *find_provider(struct terraform *terraform,
-                                        const struct resource *resource)
+static const struct node *find_provider(const struct terraform *terraform, const char *key)
 {
     const struct node *providers =
         node_find(node_find(terraform->document, "configuration"), "provider_config");
-    const char *key = json_get_text(find_configured(terraform, resource), "provider_config_key");
     if (key == NULL)
         return NULL;
     const struct node *provider = node_find(providers, key);
@@ -236,6 +231,14 @@ static const char *evaluate(struct terraform *terraform, const struct node *expr
     }
 }
 
+/* terraform_file.find_region */
+static const char *find_region_of_provider(void *terraform, const char *key)
+{
+    const struct node *provider = find_provider(terraform, key);
+    return evaluate(terraform, node_find(node_find(provider, "expressions"), "region"),
+                    text_of(provider, "module_address"));
+}
+
 /* NULL: the provider computes its Region, and the plan does not have the result. */
 static const char *find_region(struct terraform *terraform, const struct resource *resource)
 {
@@ -247,9 +250,9 @@ static const char *find_region(struct terraform *terraform, const struct resourc
     if (json_object_get(json_object_get(find_configured(terraform, resource), "expressions"),
                         "region"))
         return NULL;
-    const struct node *provider = find_provider(terraform, resource);
-    region = evaluate(terraform, node_find(node_find(provider, "expressions"), "region"),
-                      text_of(provider, "module_address"));
+    const char *key = json_get_text(find_configured(terraform, resource), "provider_config_key");
+    const struct node *provider = find_provider(terraform, key);
+    region = find_region_of_provider(terraform, key);
     /* A plan does not tell a variable from a computation with it. */
     if (region_id_find(bytes_text(region)) != REGION_ID_NONE ||
         (*region != 0 &&
@@ -424,6 +427,20 @@ static void read_resources(struct terraform *terraform)
     }
 }
 
+static void read_routes(struct terraform *terraform)
+{
+    struct terraform_instance *all =
+        arena_array(terraform->scope->arena, struct terraform_instance, terraform->count);
+    for (uint32_t i = 0; i < terraform->count; i++) {
+        const struct resource *resource = &terraform->resources[i];
+        all[i] = (struct terraform_instance){resource->type, resource->address, resource->written};
+    }
+    route53_read_terraform(terraform->scope->plans,
+                           &(struct terraform_file){terraform->reader->file, terraform->document,
+                                                    all, terraform->count, find_region_of_provider,
+                                                    terraform});
+}
+
 void terraform_read(struct reader *reader, struct template_scope *scope,
                     const struct node *document)
 {
@@ -449,6 +466,8 @@ void terraform_read(struct reader *reader, struct template_scope *scope,
     add_module(&terraform,
                node_find(values ? values : node_find(document, "values"), "root_module"));
     add_state(&terraform, document);
-    if (terraform.count > 0)
-        read_resources(&terraform);
+    if (terraform.count == 0)
+        return;
+    read_resources(&terraform);
+    read_routes(&terraform);
 }

@@ -290,7 +290,8 @@ static void add_word(const char *word, const char *url, struct text_list *to)
 }
 
 bool workload_start_command(const struct workload *workload, const char *const *argv,
-                            const char *path, const char *lost, struct program_supervisor *ret)
+                            const char *path, const struct text_list *variables,
+                            struct program_supervisor *ret)
 {
     int fd = path ? open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644) : STDERR_FILENO;
     if (fd < 0) {
@@ -299,8 +300,11 @@ bool workload_start_command(const struct workload *workload, const char *const *
     }
     struct text_list environment cleanup(text_list_deinit) = {0};
     build(workload, &environment);
-    if (lost != NULL)
-        set(&environment, "TIDEMARK_LOST", lost);
+    for (uint32_t i = 0; variables != NULL && i < variables->count; i++) {
+        char *name cleanup(text_release) =
+            xstrndup(variables->at[i], strcspn(variables->at[i], "="));
+        set(&environment, name, variables->at[i] + strlen(name) + 1);
+    }
     if (argv == workload->settings->exec && workload->config.operations != NULL)
         set(&environment, "TIDEMARK_OPERATIONS", workload->config.operations);
     struct text_list words cleanup(text_list_deinit) = {0};

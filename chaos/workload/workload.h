@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/base/text/text.h"
 #include "chaos/checker/consistency/converge.h"
 #include "chaos/history/history.h"
 #include "chaos/scenario/scenario.h"
@@ -62,9 +63,10 @@ void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_d
 void workload_phase(struct workload *workload, const struct scenario_phase *phase);
 /* Starts a command in the environment of a program, whatever the workload's kind. Its output goes
  * to `path`, or with NULL to standard error. False: it has not started, and the output says why.
- * `lost` is the value of TIDEMARK_LOST, or NULL. */
+ * `variables` are further ones, each as NAME=VALUE, and may be NULL. */
 bool workload_start_command(const struct workload *workload, const char *const *argv,
-                            const char *path, const char *lost, struct program_supervisor *ret);
+                            const char *path, const struct text_list *variables,
+                            struct program_supervisor *ret);
 /* Sends nothing new; done once every operation is answered or timed out. For exec: ends the program
  * (SIGTERM, then SIGKILL) if it still runs. */
 void workload_stop(struct workload *workload, workload_done *done, void *context);

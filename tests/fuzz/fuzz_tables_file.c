@@ -27,6 +27,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     plans_init(&plans, 1, NULL);
     input = bytes_make(data, size);
     plans.read_text = read_text;
+    plans.routes =
+        (struct plan_routes){.regions = 0xff << 1, .exports = plans_own(&plans, json_object())};
+    plans.routes.imports = plans.routes.exports;
     json_object_set_new(plans.parameters, "Given", json_string("a,b"));
     bool good = table_file_read(&plans, "fuzz", input, NULL, &error);
     check(good == (error.len == 0));
@@ -37,6 +40,6 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct buf report cleanup(buf_deinit) = {0}, causes cleanup(buf_deinit) = {0};
     json_t *routing cleanup(json_release) = route53_routing_choose(&plans, NULL, &report, &causes);
     check((routing != NULL) == (causes.len == 0));
-    check(routing == NULL || plans.has_routing);
+    check(routing == NULL || route53_routing_exists(&plans));
     return 0;
 }

@@ -17,6 +17,7 @@ endif()
 
 file(GLOB unlisted CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_LIST_DIR} ${CMAKE_CURRENT_LIST_DIR}/*/*_test.py)
 list(TRANSFORM unlisted REPLACE "_test\\.py$" "")
+list(REMOVE_ITEM unlisted verdicts/routing_times) # a long target
 list(FILTER unlisted EXCLUDE REGEX "/planted_bugs$") # they need other programs: tests/sim/CMakeLists.txt
 
 # live_test(NAME LABEL... [RUN TEST ARGUMENT...] [WITH VARIABLE=VALUE...])
@@ -111,6 +112,8 @@ live_test(verdicts/drill_requests features asan RUN verdicts/drill_requests Wire
 live_test(verdicts/drill_requests_schedule asan RUN verdicts/drill_requests Schedule)
 live_test(verdicts/drill_routing features asan RUN verdicts/drill_routing Lengths)
 live_test(verdicts/drill_routing_times asan RUN verdicts/drill_routing Scaled)
+live_test(verdicts/records features asan RUN verdicts/records Miswired.test_templates Metrics)
+live_test(verdicts/records_more release RUN verdicts/records Miswired.test_the_cdk Miswired.test_terraform Checks Runbook)
 live_test(verdicts/drill_routing_as_on_aws release RUN verdicts/drill_routing AsOnAws)
 live_test(verdicts/styles features asan)
 live_test(verdicts/styles_more release RUN verdicts/styles --seeds 60)

@@ -3,11 +3,11 @@
 
 #include <math.h>
 
-#include "chaos/aws/alarms/alarm_rule.h"
 #include "chaos/aws/alarms/alarms.h"
 #include "chaos/aws/lambda/invoke.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/service/alarm_rule.h"
 #include "conflict/base/calendar.h"
 #include "region/iam/principal.h"
 

@@ -414,6 +414,13 @@ static const struct aws_operation operations[] = {
 static const struct aws_operation resources[] = {
     {"AWS::CloudWatch::Alarm", "AlarmName " SETTINGS, .run = put_alarm}, {0}};
 
+static bool offer_metrics(struct cluster *cluster, struct buf *error)
+{
+    (void)error;
+    cluster->ask_metric = alarms_ask_metric;
+    return true;
+}
+
 const struct aws_service aws_alarms = {.signing_name = "monitoring",
                                        .title = "CloudWatch",
                                        .protocol = AWS_QUERY,
@@ -423,6 +430,7 @@ const struct aws_service aws_alarms = {.signing_name = "monitoring",
                                        .operations = operations,
                                        .resources = resources,
                                        .resource_of = resource_of,
+                                       .open = offer_metrics,
                                        .changed = alarms_changed,
                                        .is_behind = alarms_are_behind,
                                        .status = alarms_status,

@@ -6,6 +6,7 @@
  * its alarms in rounds, one for each minute of its clock. */
 
 #include "chaos/aws/aws.h"
+#include "chaos/scenario/hosted_zone.h"
 
 #define ALARM_NAMESPACE "AWS/DynamoDB"
 enum { ALARM_SPAN_S_MAX = 7 * 24 * 3600 }; /* of all evaluation periods together */
@@ -33,6 +34,17 @@ double alarm_evaluate(struct aws_region *region, json_t *alarm, const struct aws
                       uint64_t end_s);
 void alarms_status(struct aws_region *region, json_t *lines);
 void alarms_report(struct cluster *cluster, struct aws_span span, json_t *lines);
+
+/* ---- alarm_checks.c ---- */
+
+struct alarm_asker {
+    struct cluster *cluster;
+    uint8_t index; /* of the health check */
+};
+
+/* cluster->ask_metric */
+bool alarms_ask_metric(struct region_process *process, const struct route_alarm *alarm,
+                       uint8_t index);
 
 /* ---- alarm_rounds.c ---- */
 
@@ -67,6 +79,7 @@ struct alarms {
     uint32_t clock_checks;      /* that may still be spent on waiting for the Region's clock */
     json_t *due;                /* the alarms that this round has yet to evaluate */
     struct list arrived, ready; /* calls that came during the owner's last turn, and before it */
+    struct alarm_asker askers[ROUTE_CHECKS_MAX];
 };
 
 struct alarms *alarms_of(struct aws_region *region);

@@ -20,6 +20,7 @@ struct check_problem {
     struct outcome_expect *threshold; /* may be NULL */
     struct outcome_check *checker;    /* likewise */
     const struct waiver *waiver;      /* that covers it, or NULL; check_add finds it */
+    bool has_output;                  /* the logs of the user's commands explain it */
 };
 
 struct check_finding {

@@ -183,6 +183,20 @@ static void judge_evidence(struct check_finding *finding, const struct untested_
         add_of_all(finding, untested, doubt);
 }
 
+static void judge_runbook(struct check_finding *finding)
+{
+    const struct evidence *evidence = finding->outcome->evidence;
+    for (uint32_t i = 0; i < evidence->event_count; i++)
+        if (strcmp(evidence->events[i].kind, EVIDENCE_RUNBOOK_FAILED) == 0)
+            check_add(finding,
+                      (struct check_problem){
+                          CHECK_FAILED, .text = evidence->events[i].text,
+                          .advice =
+                              "Read that command's output. It must not need the failed Region, "
+                              "so use the surviving Region's STS, and try ARC's endpoints in turn.",
+                          .metric = SCENARIO_METRIC_COUNT, .has_output = true});
+}
+
 void check_of_recovery(struct check_finding *finding)
 {
     struct outcome *outcome = finding->outcome;
@@ -199,4 +213,5 @@ void check_of_recovery(struct check_finding *finding)
         if (!(untested.chosen >> name & 1))
             judge_name(finding, name);
     judge_evidence(finding, &untested);
+    judge_runbook(finding);
 }

@@ -161,7 +161,9 @@ struct range measure_of_survived(const struct outcome *outcome)
         return range_exact(0);
     for (uint32_t i = 0; i < evidence->fault_count; i++) {
         const struct evidence_fault *fault = &evidence->faults[i];
-        if (!measure_may_hurt(fault))
+        /* Leave out a runbook's switch, because the users may stay in their new Region for good. */
+        if (!measure_may_hurt(fault) ||
+            (to_ns != 0 && fault->verb == VERB_ROUTE_OFF && evidence_fault_is_commanded(fault)))
             continue;
         numbers_lower(&from_ns, fault->from_ns);
         numbers_raise(&to_ns, fault->to_ns != 0 ? fault->to_ns : UINT64_MAX);

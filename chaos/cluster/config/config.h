@@ -9,6 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+#include "chaos/base/text/document.h"
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/sandbox_settings.h"
 #include "chaos/scenario/service.h"
@@ -49,7 +50,8 @@ struct config_service {
     json_t *mapping;                  /* as a scenario's `service`; empty: there is none */
     struct service_settings settings; /* after config_read_service */
     struct arena arena;
-    bool is_quiet; /* config_read_service does not name the sources of the routing */
+    bool as_deployed; /* without a preset, it has the routing of the files, or else route53 */
+    bool is_quiet;    /* config_read_service does not name the sources of the routing */
     bool has_port;
     uint16_t port; /* of the load balancer */
 };
@@ -181,13 +183,18 @@ bool config_read_service(struct config *config, struct buf *error);
 /* The same, but the preset `template` stays, and no file is read. */
 bool config_parse_service(struct config *config, struct buf *error);
 
+/* config_file.c. All scalars become texts. */
+json_t *config_node_to_json(const struct node *node);
+
 /* ---- config_routing.c ---- */
 
 struct routing_request {
     const struct table_sources *sources;
     uint16_t region; /* the cluster's first */
     const struct accounts *accounts;
-    const json_t *given; /* the keys of `service` that the user has set, with their texts */
+    uint64_t regions;    /* all of them, as bits by ID */
+    const json_t *given; /* the keys of `service` that the user has set */
+    bool is_optional;    /* files without any routing give the preset route53 */
     bool with_notes;     /* standard error gets the source of each value */
 };
 /* Returns the keys that take the place of `preset: template`. NULL: `error` has the causes. */

@@ -350,14 +350,14 @@ static void read_store(struct config_reader *file, const struct node *node)
     }
 }
 
-static json_t *to_json(const struct node *node)
+json_t *config_node_to_json(const struct node *node)
 {
     if (node->kind == NODE_SCALAR)
         return node_is_null(node) ? json_null() : json_string(node->text);
     json_t *json = node->kind == NODE_LIST ? json_array() : json_object();
     for (const struct node *at = node->first; at != NULL; at = at->next)
-        (void)(at->key != NULL ? json_object_set_new(json, at->key, to_json(at))
-                               : json_array_append_new(json, to_json(at)));
+        (void)(at->key != NULL ? json_object_set_new(json, at->key, config_node_to_json(at))
+                               : json_array_append_new(json, config_node_to_json(at)));
     return json;
 }
 
@@ -396,7 +396,7 @@ static void read_service(struct config_reader *file, const struct node *node)
     reader.lost = true;
     scenario_read_service(&reader, node, &scenario);
     file->reader.errors = reader.errors;
-    json_object_update_new(file->config->service.mapping, to_json(node));
+    json_object_update_new(file->config->service.mapping, config_node_to_json(node));
 }
 
 static void read_setting(struct config_reader *file, const struct node *node, const char *option)

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Replaces the preset `template` by the settings that the files of tables give. That happens before
- * a scenario is written or saved, so a saved run is judged again without those files. */
+/* Replaces the preset `template` by the records and checks that the files of tables give. That
+ * happens before a scenario is written or saved, so a saved run is judged again without those
+ * files. */
 
 #include "chaos/cluster/config/config.h"
 
@@ -8,22 +9,47 @@
 #include "chaos/template/route53_routing.h"
 #include "conflict/base/alloc.h"
 
-json_t *config_read_routing(const struct routing_request *request, struct buf *error)
+enum { READINGS_MAX = 3 }; /* a value may come through two exports */
+
+/* Reads the files again as long as a stack imports what the last reading has found anew. It
+ * initializes the plans, also if it fails. */
+static bool read_routes(const struct routing_request *request, struct table_plans *plans,
+                        struct buf *error)
 {
     const struct table_sources sources = {.tables = request->sources->tables,
                                           .parameters = request->sources->parameters,
                                           .piped = request->sources->piped};
-    struct buf report cleanup(buf_deinit) = {0};
-    struct table_plans plans cleanup(plans_deinit);
-    plans_init(&plans, request->region, request->accounts);
-    if (sources.piped == NULL && sources_has_pipe(&sources)) {
+    json_t *imports cleanup(json_release) = json_object();
+    for (uint32_t readings = 1;; readings++) {
+        plans_init(plans, request->region, request->accounts);
+        plans->routes = (struct plan_routes){.regions = request->regions,
+                                             .places = json_object_get(request->given, "places"),
+                                             .imports = imports,
+                                             .exports = plans_own(plans, json_object())};
+        if (!sources_read(&sources, plans, error))
+            return false;
+        if (!plans->routes.has_imports || json_equal(imports, plans->routes.exports) ||
+            !route53_routing_exists(plans) || readings == READINGS_MAX)
+            return true;
+        json_object_update(imports, plans->routes.exports);
+        plans_deinit(plans);
+    }
+}
+
+json_t *config_read_routing(const struct routing_request *request, struct buf *error)
+{
+    if (request->sources->piped == NULL && sources_has_pipe(request->sources)) {
         buf_append_text(error, "routing: `template` reads the files of --tables twice, and a pipe "
                                "can be read only once: save it to a file\n");
         return NULL;
     }
-    json_t *settings = sources_read(&sources, &plans, error)
-                           ? route53_routing_choose(&plans, request->given, &report, error)
-                           : NULL;
+    struct buf report cleanup(buf_deinit) = {0};
+    struct table_plans plans cleanup(plans_deinit);
+    if (!read_routes(request, &plans, error))
+        return NULL;
+    json_t *settings = request->is_optional && !route53_routing_exists(&plans)
+                           ? json_object()
+                           : route53_routing_choose(&plans, request->given, &report, error);
     if (settings == NULL)
         return NULL;
     json_object_set_new(settings, "preset", json_string("route53"));

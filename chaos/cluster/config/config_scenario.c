@@ -441,16 +441,18 @@ bool config_expand_routing(bool with_notes, struct buf *text, struct buf *error)
     scenario_init(&scenario);
     const struct node *root = parse(&arena, text), *service = node_find(root, "service");
     if (service == NULL || !scenario_read(&scenario, "", buf_view(text), &ignored) ||
-        scenario.service.preset != SERVICE_TEMPLATE)
+        scenario.service.preset != SERVICE_TEMPLATE || scenario.service.zone != NULL)
         return true;
     const struct scenario_cluster *cluster = &scenario.cluster;
     struct table_sources sources cleanup(sources_deinit) = {
         .tables = array_of(cluster->tables), .parameters = array_of(cluster->parameters)};
-    json_t *given cleanup(json_release) = json_object();
-    for (const struct node *at = service->first; at != NULL; at = at->next)
-        json_object_set_new(given, at->key, text_json_new(at->text));
-    const struct routing_request request = {&sources, cluster->region[0].id, &cluster->accounts,
-                                            given, with_notes};
+    json_t *given cleanup(json_release) = config_node_to_json(service);
+    uint64_t regions = 0;
+    for (uint8_t i = 0; i < cluster->data_count; i++)
+        regions |= UINT64_C(1) << cluster->region[i].id;
+    const struct routing_request request = {
+        &sources, cluster->region[0].id,   &cluster->accounts, regions,
+        given,    .with_notes = with_notes};
     json_t *changes cleanup(json_release) =
         json_pack("{s:o}", "service", config_read_routing(&request, error));
     if (changes != NULL)

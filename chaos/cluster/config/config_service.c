@@ -79,15 +79,17 @@ bool config_set_routing(struct config *config, const char *text, struct buf *err
         const char *key = strchr(value, '=') != NULL ? strsep(&value, "=") : service_key_of(value);
         if (key == NULL)
             return text_fail(error,
-                             "routing '%.64s' is unknown: expected failover, nearest, manual, "
-                             "route53, template or KEY=VALUE, such as ttl=5s",
+                             "routing '%.64s' is unknown: expected failover, nearest, weighted, "
+                             "manual, route53, template or KEY=VALUE, such as ttl=5s",
                              value);
         if (strcmp(key, "off") == 0) {
             json_t *regions = get_part(config, key, json_array());
             if (!has_off)
                 json_array_clear(regions);
             has_off = json_array_append_new(regions, text_json_new(value)) == 0;
-        } else if (!put(config->service.mapping, bytes_text(key), value, error)) {
+        } else if (!put(strchr(key, '.') != NULL ? get_part(config, "places", json_object())
+                                                 : config->service.mapping,
+                        bytes_text(key), value, error)) {
             return false;
         }
     }
@@ -143,10 +145,16 @@ bool config_read_service(struct config *config, struct buf *error)
         return text_fail(error, "\n");
     if (!service->is_quiet)
         container_client_warn(service->settings.exec, "service", false);
-    if (service->settings.preset != SERVICE_TEMPLATE)
+    const bool is_unset = service->as_deployed && service->settings.regions != 0 &&
+                          json_object_get(service->mapping, "preset") == NULL;
+    if (service->settings.preset != SERVICE_TEMPLATE && !is_unset)
         return true;
-    const struct routing_request request = {&config->sources, config->regions[0], &config->accounts,
-                                            service->mapping, !service->is_quiet};
+    if (service->settings.zone != NULL || (is_unset && json_object_get(service->mapping, "policy")))
+        return put(service->mapping, bytes_literal("preset"), "route53", error) &&
+               config_parse_service(config, error);
+    const struct routing_request request = {
+        &config->sources, config->regions[0], &config->accounts, config_region_set(config),
+        service->mapping, is_unset,           !service->is_quiet};
     return json_object_update_new(service->mapping, config_read_routing(&request, error)) == 0 &&
            config_parse_service(config, error);
 }

@@ -83,9 +83,8 @@ json_t *compare_read_summary(const char *folder, struct buf *error);
 
 /* ---- verdict.c, and its parts in objectives.c, findings.c and waivers.c ---- */
 
-/* Gives a drill's comparison its verdict, and all that stands below its table. `untested` is a
- * sentence about the whole drill, or NULL. */
-void comparison_conclude(struct comparison *comparison, bool interrupted, const char *untested,
+/* Gives a drill's comparison its verdict, and all that stands below its table. */
+void comparison_conclude(struct comparison *comparison, bool interrupted,
                          struct row_waivers waivers);
 /* Returns the object under this key, which it adds if needed. */
 json_t *comparison_object_under(json_t *object, const char *key);

@@ -4,6 +4,7 @@
 
 #include "chaos/drill/summary/comparison.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
 
 static bool applies(enum objective_kind kind, const struct row *row)
@@ -91,6 +92,19 @@ static void append_worst_time(struct worst worst, struct buf *to)
         buf_printf(to, " (worst: %s)", comparison_range_text(METRIC_FAILOVER, shown->time).text);
 }
 
+/* Names what decides most of a service's RTO. */
+static void append_routing(const json_t *settings, struct buf *to)
+{
+    const char *delay = json_get_text(settings, "runbook_delay");
+    if (json_get_text(settings, "routing") != NULL)
+        buf_append_text(to, json_has_text(settings, "routing", "quick") ? ", with the quick routing"
+                            : json_has_text(settings, "routing", "route53")
+                                ? ", with the routing route53"
+                                : ", with your own records");
+    if (delay != NULL)
+        buf_printf(to, ". It includes the runbook's delay of %s", delay);
+}
+
 static void append_worst_loss(struct worst worst, bool has_threshold, struct buf *to)
 {
     const struct phrase lag = facts_text(METRIC_RPO_TIME, (double)worst.lag_ns);
@@ -135,6 +149,8 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         append_worst_time(worst, &text);
     else
         append_worst_loss(worst, objective.threshold != NULL, &text);
+    if (kind == OBJECTIVE_RTO)
+        append_routing(comparison->settings, &text);
     buf_append_u8(&text, '.');
     objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));
     objective.text = bytes_copy_text(&comparison->arena, buf_view(&text));

@@ -96,6 +96,8 @@ static void take_figures(struct row *row, const struct outcome *outcome)
     const struct outcome_check *own = measure_check(outcome, CHECKER_USER);
     const bool program = outcome_is_program(outcome);
     row->began = evidence->fault_count > 0;
+    row->overloaded = outcome->exit != OUTCOME_PASS &&
+                      (evidence_missed_rate(evidence) || judge_blames_stall(outcome));
     row->length_ns = evidence->began_ns != 0 ? evidence->ended_ns - evidence->began_ns : 0;
     row->lag_ns = lag_of(outcome);
     row->failover = whole(outcome, METRIC_FAILOVER);

@@ -78,7 +78,8 @@ struct row {
     const char *run;    /* the name of its folder within the drill's */
     const char *source; /* the folder that `compare` was given */
 
-    bool began; /* its outage */
+    bool began;      /* its outage */
+    bool overloaded; /* the machine could not keep up, and the run has not passed */
     uint64_t length_ns, lag_ns;
     enum row_failover failover_kind;
     uint64_t stayed_ns; /* of ROW_STAYED */

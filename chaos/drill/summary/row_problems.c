@@ -154,7 +154,7 @@ static void add_unexplained(struct finder *finder, const struct check_problem *p
     if (added != NULL && problem->advice != NULL)
         added->advice = row_keep(finder->row, problem->advice);
     if (added != NULL)
-        added->has_output = problem->checker != NULL;
+        added->has_output = problem->checker != NULL || problem->has_output;
 }
 
 /* ---- One check ---- */

@@ -10,6 +10,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/mask.h"
 #include "chaos/run/run.h"
+#include "chaos/scenario/hosted_zone.h"
 #include "conflict/base/alloc.h"
 
 enum { COMMAND_BYTES_SHOWN = 200, NAME_BYTES_SHOWN = 60, NAMES_SHOWN_MAX = 8 };
@@ -87,8 +88,32 @@ static void append_requests(const struct scenario *scenario, struct buf *to)
     append_starts(NULL, workload->headers, false, ":", to);
 }
 
-static void append_routing(const struct service_settings *service, struct buf *to)
+static void append_records(const struct scenario *scenario, struct buf *to)
 {
+    const struct hosted_zone *zone = scenario->service.zone;
+    hosted_zone_each_record(record, zone) {
+        const char *before = ", with ";
+        buf_printf(to, "%s%s leads to %s", record > zone->records ? " " : "", record->id,
+                   record->region != ROUTE_NONE ? scenario->cluster.region[record->region].name
+                                                : zone->records[record->alias].id);
+        hosted_zone_each_check(each, zone) {
+            if ((record->checks & route_check_bit(zone, each)) == 0)
+                continue;
+            buf_printf(to, "%s%s", before, each->id);
+            if (route_check_asks(each))
+                buf_printf(to, " (%.200s every %g s, unhealthy after %s)",
+                           each->type == ROUTE_HTTP ? each->path : "a TCP connection",
+                           (double)each->interval_ns / 1e9,
+                           text_counted(each->threshold, "failure").text);
+            before = " and ";
+        }
+        buf_append_u8(to, '.');
+    }
+}
+
+static void append_routing(const struct scenario *scenario, struct buf *to)
+{
+    const struct service_settings *service = &scenario->service;
     if (service->regions == 0)
         return;
     buf_printf(to, "The policy is `%s`, and the DNS TTL is %g s. ",
@@ -96,6 +121,10 @@ static void append_routing(const struct service_settings *service, struct buf *t
     if (service->stragglers > 0)
         buf_printf(to, "%g %% of the users move %g s later. ", service->stragglers * 100,
                    (double)service->straggle_ns / 1e9);
+    if (service->zone != NULL) {
+        append_records(scenario, to);
+        return;
+    }
     buf_printf(to, "%s %s%s ", text_counted(service->checkers, "health checker").text,
                service->health != NULL ? "request" : "open", service->checkers == 1 ? "s" : "");
     text_line(bytes_text(service->health != NULL ? service->health : "a TCP connection"),
@@ -114,6 +143,9 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
     }
     buf_printf(to, "Each outage of %s lasts %s", json_get_text(comparison->settings, "lose"),
                json_get_text(comparison->settings, "for"));
+    if (json_get_text(comparison->settings, "for_at_most") != NULL)
+        buf_printf(to, ", or up to %s while users have not recovered",
+                   json_get_text(comparison->settings, "for_at_most"));
     if (repeat > 1)
         buf_printf(to, ", and its row shows the worst of %u runs", repeat);
     buf_printf(to, ".%s%s", links != NULL ? " " : "", links != NULL ? links : "");
@@ -134,7 +166,7 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
     append_command(scenario->workload.exec, &text);
     append_requests(scenario, &text);
     add_line(comparison, scenario->service.regions != 0 ? "Load" : "Program", &text);
-    append_routing(&scenario->service, &text);
+    append_routing(scenario, &text);
     add_line(comparison, "Routing", &text);
     buf_append_text(&text, json_get_text_or(comparison->settings, "tables", ""));
     add_line(comparison, "Tables", &text);

@@ -135,7 +135,7 @@ static void add_unset_objectives(struct comparison *comparison)
                     : "No RPO is set, so an eventual table may lose any number of writes.");
 }
 
-void comparison_conclude(struct comparison *comparison, bool interrupted, const char *untested,
+void comparison_conclude(struct comparison *comparison, bool interrupted,
                          struct row_waivers waivers)
 {
     struct buf verdict cleanup(buf_deinit) = {0};
@@ -163,7 +163,5 @@ void comparison_conclude(struct comparison *comparison, bool interrupted, const 
     add_affected(comparison);
     add_notes(comparison, false);
     add_unset_objectives(comparison);
-    if (untested != NULL)
-        overview_add(&comparison->untested, "plain", "Not tested", untested);
     add_notes(comparison, true);
 }

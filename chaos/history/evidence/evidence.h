@@ -98,6 +98,7 @@ struct evidence_event {
 #define EVIDENCE_SETUP_CALLS EVIDENCE_SETUP "-calls"
 #define EVIDENCE_SETUP_UNSERVED EVIDENCE_SETUP "-unserved"
 #define EVIDENCE_SETUP_UNCALLED EVIDENCE_SETUP "-uncalled"
+#define EVIDENCE_RUNBOOK_FAILED "runbook-failed" /* its text is a sentence */
 #define EVIDENCE_SETUP_CAPACITY EVIDENCE_SETUP "-capacity"
 #define EVIDENCE_SETUP_REPLICAS EVIDENCE_SETUP "-replicas"
 #define EVIDENCE_SETUP_TABLE_NOTE EVIDENCE_SETUP "-table-note"

@@ -7,15 +7,18 @@
  * docs/reference/drill-summary.md has the evidence of each. */
 
 #include "chaos/report/summary/summary.h"
+#include "chaos/scenario/hosted_zone.h"
 
 /* What the load balancer saw and did during the outage. A time is 0 if its event did not happen. */
 struct causes_routing {
-    uint64_t checks, failed_checks; /* of the lost Region, like all but the last member */
+    uint64_t checks, failed_checks; /* of the lost Region, like all but the last two members */
     uint64_t passed_ns;             /* the last check that passed before one had failed */
     bool passed_again;              /* after a failed check, and before it was unhealthy */
-    uint64_t unhealthy_ns, drained_ns;
+    uint64_t unhealthy_ns, off_ns, drained_ns;
+    bool died;             /* its instance */
     uint32_t returns;      /* how often it became healthy again */
     uint64_t also_failing; /* bits: other Regions whose checks began to fail too */
+    unsigned off;          /* bits: the routing controls that were off at the outage's end */
 };
 
 /* The operations of one name. */
@@ -49,6 +52,7 @@ struct causes {
 /* causes_routing.c. The first fills causes->routing. */
 void causes_read_routing(struct causes *causes);
 void causes_of_routing(const struct causes *causes);
+json_t *causes_flaw_new(struct route_flaw flaw, const char *region);
 /* Adds nothing if throttling explains the failures. `error` may be NULL. */
 void causes_add_failed_elsewhere(const struct causes *causes, uint8_t region, const char *error);
 

@@ -18,6 +18,10 @@ static void read_own_event(struct causes_routing *seen, const struct balancer_ev
         seen->unhealthy_ns = event->at_ns;
     else if (event->kind == BALANCER_HEALTHY)
         seen->returns += seen->unhealthy_ns != 0;
+    else if (event->kind == BALANCER_OFF && seen->off_ns == 0)
+        seen->off_ns = event->at_ns;
+    else if (event->kind == BALANCER_DOWN)
+        seen->died = true;
     else if (event->kind == BALANCER_DRAINED && seen->drained_ns == 0)
         seen->drained_ns = event->at_ns;
 }
@@ -28,6 +32,8 @@ void causes_read_routing(struct causes *causes)
     const struct service_settings *service = &outcome->scenario->service;
     uint64_t failed[SCENARIO_REGIONS_MAX] = {0};
     balancer_log_each(event, &outcome->evidence->balancer_log) {
+        if (event->at_ns < causes->outage.to_ns)
+            balancer_event_track(event, BALANCER_OFF, &causes->routing.off);
         if (event->at_ns <= causes->outage.from_ns || event->at_ns >= causes->outage.to_ns)
             continue;
         if (event->region == causes->lost)
@@ -89,6 +95,67 @@ static void add_late_move(const struct causes *causes)
         note_duration(service->ttl_ns), note_duration(service->interval_ns), service->threshold);
 }
 
+static const enum note_code flaw_codes[] = {
+#define X(name) [ROUTE_FLAW_##name] = NOTE_CAUSE_ROUTE_##name,
+    ROUTE_FLAW_MAP(X)
+#undef X
+};
+
+json_t *causes_flaw_new(struct route_flaw flaw, const char *region)
+{
+    return note_new(flaw_codes[flaw.kind], region, flaw.record != NULL ? flaw.record->id : NULL,
+                    flaw.check != NULL ? flaw.check->id : NULL);
+}
+
+/* Returns whether the wiring explains why users have stayed in the lost Region, or gone back. */
+static bool add_flaw(const struct causes *causes)
+{
+    const struct service_settings *service = &causes->outcome->scenario->service;
+    const struct causes_routing *seen = &causes->routing;
+    const uint8_t on = service->regions & (uint8_t)~seen->off;
+    struct route_flaw flaw = {ROUTE_SOUND, NULL, NULL};
+    if (service->zone != NULL)
+        flaw = route_flaw_find(service->zone, causes->lost, seen->died, on);
+    else if (service->policy == SERVICE_MANUAL && (on >> causes->lost & 1 || on == 0))
+        flaw.kind = ROUTE_FLAW_CONTROL;
+    if (flaw.kind != ROUTE_SOUND)
+        summary_take(causes->summary, flaw_codes[flaw.kind],
+                     causes_flaw_new(flaw, facts_region(causes->outcome, causes->lost)));
+    return flaw.kind != ROUTE_SOUND;
+}
+
+/* Returns whether it has found a cause in the Region's alarm or routing control. */
+static bool add_without_endpoint(const struct causes *causes, bool is_late)
+{
+    const struct service_settings *service = &causes->outcome->scenario->service;
+    const struct causes_routing *seen = &causes->routing;
+    const struct route_check *alarm =
+        service->zone != NULL ? route_flaw_find_alarm(service->zone, causes->lost) : NULL;
+    const char *region = facts_region(causes->outcome, causes->lost);
+    const uint64_t from_ns = causes->outage.from_ns;
+    const bool by_alarm = alarm != NULL && seen->failed_checks == 0;
+    if (seen->off_ns != 0 && is_late)
+        note_add(causes->summary, NOTE_CAUSE_SWITCHED_LATE, region, note_duration(causes->limit_ns),
+                 time_between(causes, from_ns, seen->off_ns),
+                 time_between(causes, seen->off_ns, seen->drained_ns),
+                 note_duration(service->ttl_ns));
+    else if (by_alarm && seen->returns > 0)
+        note_add(causes->summary, NOTE_CAUSE_ALARM_RELAPSE, alarm->id, region, alarm->alarm.metric);
+    else if (by_alarm && seen->unhealthy_ns == 0 &&
+             user_span_ns(causes->outage) >= hosted_zone_detection_ns(service->zone))
+        note_add(causes->summary, NOTE_CAUSE_ALARM_QUIET, alarm->id, region, alarm->alarm.metric);
+    else if (by_alarm && is_late)
+        note_add(causes->summary, NOTE_CAUSE_ALARM_LATE, region, note_duration(causes->limit_ns),
+                 alarm->id, time_between(causes, from_ns, seen->unhealthy_ns),
+                 seen->unhealthy_ns != 0
+                     ? time_between(causes, seen->unhealthy_ns, seen->drained_ns)
+                     : NULL,
+                 note_duration(service->ttl_ns));
+    else
+        return false;
+    return true;
+}
+
 void causes_of_routing(const struct causes *causes)
 {
     const struct service_settings *service = &causes->outcome->scenario->service;
@@ -100,7 +167,9 @@ void causes_of_routing(const struct causes *causes)
         json_object_get(note_find(causes->summary->notes, NOTE_NEVER_HEALTHY), "regions");
     /* A service that fails over by itself, if slowly, need not rely on the routing. */
     bool stuck = causes->failed_long || (causes->waited_long && !causes->own_failover);
-    if (!stuck || !causes->felt || service->policy == SERVICE_MANUAL)
+    if (!stuck || !causes->felt || add_flaw(causes) ||
+        add_without_endpoint(causes, move_ns > causes->limit_ns) ||
+        service->policy == SERVICE_MANUAL)
         return;
     if (never_healthy != NULL)
         note_add(causes->summary, NOTE_CAUSE_NEVER_HEALTHY, json_copy(never_healthy));

@@ -7,6 +7,7 @@
 #include "chaos/checker/judge.h"
 #include "chaos/checker/measure/measure.h"
 #include "chaos/report/lost.h"
+#include "chaos/scenario/hosted_zone.h"
 
 /* The evidence of the failover time. */
 static void add_cause(struct summary *summary, const struct user_period *period)
@@ -14,7 +15,8 @@ static void add_cause(struct summary *summary, const struct user_period *period)
     const struct outcome *outcome = summary->outcome;
     const char *region = facts_region(outcome, period->region);
     const struct service_settings *service = &outcome->scenario->service;
-    uint64_t notice_ns = service->threshold * service->interval_ns;
+    uint64_t notice_ns = service->zone != NULL ? hosted_zone_detection_ns(service->zone)
+                                               : service->threshold * service->interval_ns;
     bool reacted = period->reaction_ns != 0;
     if (!reacted || __builtin_popcountll(period->regions) > 1)
         note_add(summary, NOTE_USER_PERIOD, facts_regions_json(outcome, period->regions));

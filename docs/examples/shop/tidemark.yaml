@@ -4,4 +4,3 @@ drill:
   requests: ['POST /orders/{id} "teapot"']
   rto: 10s
   rpo: 2s
-  jobs: 8

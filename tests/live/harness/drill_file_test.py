@@ -18,7 +18,7 @@ from lib.refusals import expect_refusal
 from lib.stacks import QUICK, SERVICE, TABLES
 
 TOP = (f"tables: {TABLES}\n"
-       f"service: {{exec: {json.dumps(SERVICE)}, interval: 100ms, checkers: 1, threshold: 2, ttl: 200ms}}\n")
+       f"service: {{exec: {json.dumps(SERVICE)}, preset: quick, interval: 100ms, checkers: 1, threshold: 2, ttl: 200ms}}\n")
 SHORT = "--outages", "destroyed", "--before", "1s", "--for", "3s", "--after", "2s", "--out", "out"
 # Writes five items, with the service's own function.
 SEED = shlex.join([sys.executable, "-c", f"""
@@ -221,7 +221,7 @@ class Commands(Project):
 
     def test_each_instance_has_the_fixed_port(self):
         self.save(TOP + "sandbox: true\ndrill: {requests: GET /get/a, no_failover: true}")
-        words = *SHORT, "--service", f"PORT=8080 exec {SERVICE}", "--routing", "port=8080"
+        words = *SHORT, "--service", f"PORT=8080 exec {SERVICE}", "--routing", "quick,port=8080"
         self.drill(PASS, *words)
         operations = json_lines(self.folder / "out/destroyed/operations.ndjson")
         self.assertEqual({each["region"] for each in operations if each.get("outcome") == "ok"}, {USA, EUROPE})

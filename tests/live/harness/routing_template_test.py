@@ -49,17 +49,14 @@ class Template(unittest.TestCase):
                 "--tables", tables, "--routing", routing, *options, "--", *USERS]
 
     def printed(self, tables, routing="template", *options):
-        text = self.tidemark(0, *self.drill(tables, routing, "--print", *options)).stdout
-        service = text[re.search(r'\bservice"?:', text).end():]
-        return [re.search(rf'\b{key}"?: "?([^",}}\s]+)|$', service)[1]
-                for key in ("preset", "policy", "health", "interval", "threshold", "ttl")]
+        service = json.loads(self.tidemark(0, *self.drill(tables, routing, "--print", *options)).stdout)["service"]
+        return [service[key] for key in ("health", "interval", "threshold", "ttl")] + [len(service["records"])]
 
     def test_a_drill_prints_what_the_files_give(self):
-        self.assertEqual(self.printed(FIXTURES / "cdk.out"), ["route53", "nearest", "/ready", "10s", "2", "60s"])
-        self.assertEqual(self.printed(FIXTURES / "terraform/plan.json"),
-                         ["route53", "failover", "/health?deep=1", "10s", None, "20s"])
+        self.assertEqual(self.printed(FIXTURES / "cdk.out"), ["/ready", "10s", "2", "60s", 2])
+        self.assertEqual(self.printed(FIXTURES / "terraform/plan.json"), ["/health?deep=1", "10s", "3", "20s", 2])
         self.assertEqual(self.printed("t.yaml", "ttl=5s,template", "--health", "/mine", "--parameters", "Stage=test"),
-                         ["route53", "failover", "/mine", "30s", "2", "5s"])
+                         ["/mine", "30s", "2", "5s", 2])
 
     def test_a_template_from_windows_with_numbers_in_quotes_gives_the_same(self):
         quoted = re.sub(r"(?<= )(\d+)(?=[],}\n])", r'"\1"', TEMPLATE)
@@ -102,10 +99,10 @@ class Template(unittest.TestCase):
         with Cluster((USA, EUROPE), options=options) as cluster:
             self.assertEqual(cluster.client(EUROPE).call("ListTables")["TableNames"], ["orders"])
 
-    def test_files_that_give_no_routing_are_refused(self):
-        self.template.write_text(TEMPLATE.replace("TTL: !Ref Ttl", "TTL: 5", 1))
-        refusal = expect_refusal("bad_setting", "t.yaml:38", *self.drill("t.yaml", "template"), cwd=self.folder)
-        self.assertIn("t.yaml:44", refusal["stderr"])
+    def test_files_that_do_not_tell_their_routing_are_refused(self):
+        self.template.write_text(TEMPLATE.replace("[eu-west-1.example.com]", "[192.0.2.1]"))
+        expect_refusal("bad_setting", "t.yaml:40", *self.drill("t.yaml", "template"), cwd=self.folder)
+        self.tidemark(0, *self.drill("t.yaml", f"template,192.0.2.1={EUROPE}", "--print"))
         self.assertNotIn("t.yaml", self.tidemark(0, *self.drill("t.yaml", "route53", "--print")).stderr)
         for tables in [], ["--tables", TABLES]:
             expect_refusal("bad_setting", "--tables", "up", "--service", SERVICE, "--routing", "template", *tables)

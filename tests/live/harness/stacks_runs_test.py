@@ -26,7 +26,7 @@ def visit(path):
 """
 USERS = [sys.executable, "-c", "from user import *; [(visit(f'/add/{n}/a'), time.sleep(0.02)) for n in range(5000)]"]
 TEST = [sys.executable, "-c", "from user import *; visit('/add/x/a'); assert '2' not in str(visit('/get/x')['Item'])"]
-ROUTING = {"interval": "300ms", "checkers": 1, "threshold": 2, "ttl": "500ms"}
+ROUTING = {"preset": "quick", "interval": "300ms", "checkers": 1, "threshold": 2, "ttl": "500ms"}
 
 
 class Python(unittest.TestCase):

@@ -11,7 +11,7 @@ from lib.cluster import EUROPE, ROOT, USA, Client, Cluster, Unknown, wait_until
 SERVICE = shlex.join([sys.executable, "-S", f"{ROOT}/tests/live/programs/stacks_service.py"])
 TABLES = f"{ROOT}/docs/examples/shop/tables.yaml"
 # Only for checks that connect: they pass however busy the machine is. At this interval, 15 checkers would be costly.
-QUICK = "interval=100ms,checkers=1,threshold=2,ttl=200ms"
+QUICK = "quick,interval=100ms,checkers=1,threshold=2,ttl=200ms"
 
 
 class Stacks(Cluster):

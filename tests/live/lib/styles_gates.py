@@ -27,7 +27,7 @@ RESULTS = {0: PASS, 1: FAIL, 3: UNKNOWN, 4: FAIL}  # by exit code
 os.environ.update(TIDEMARK_BUILD=BUILD, PYTHONPATH=str(LIVE))  # relative paths would fail in the programs' folders
 PROGRAM = [sys.executable, "-S", os.path.join(PROGRAMS, "styles_program.py")]
 SERVICE = {"exec": "exec " + shlex.join([*PROGRAM, "serve"]), "health": "/health",
-           "interval": "250ms", "checkers": 1, "threshold": 2, "ttl": "200ms"}
+           "preset": "quick", "interval": "250ms", "checkers": 1, "threshold": 2, "ttl": "200ms"}
 OUTAGE_S = 3
 SCAN_AFTER_S = 1.5  # by then, the standby has applied all writes that reached it before the outage
 

@@ -44,7 +44,7 @@ def region_of(table, usual):
 
 class Service(BaseHTTPRequestHandler):
     protocol_version, disable_nagle_algorithm = "HTTP/1.1", True
-    restarted = False
+    restarted, failed = False, -1e9
 
     def answer(self, status):
         self.send_response(status)
@@ -53,7 +53,10 @@ class Service(BaseHTTPRequestHandler):
 
     def do_GET(self):
         hopeful = "flapping-check" in MISTAKES and time.monotonic() % 4 < 2
-        if self.path != "/health":
+        if self.path.startswith("/health/"):  # It fails for so many seconds after any failed read.
+            Service.failed = Service.failed if call(REGION, "GetItem", "orders") else time.monotonic()
+            self.answer(503 if time.monotonic() - Service.failed < float(self.path.removeprefix("/health/")) else 200)
+        elif self.path != "/health":
             self.answer(404)
         elif "shallow-check" in MISTAKES or hopeful or call(region_of("orders", REGION), "GetItem", "orders"):
             self.answer(200)

@@ -57,7 +57,7 @@ class Python(Served):
         done = subprocess.run(
             [TIDEMARK, "drill", "--lose", USA, "--before", "300ms", "--for", "7s", "--after", "1s", "--out", "out",
              "--cluster", "cluster.yaml", "--tables", TABLES,
-             "--routing", "interval=200ms,checkers=1,threshold=2,ttl=200ms",
+             "--routing", "quick,interval=200ms,checkers=1,threshold=2,ttl=200ms",
              "--instant", "--no-sandbox", *options, "--service", service, "--", PYTHON, "-c", USERS],
             cwd=folder, env={**ENVIRONMENT, **variables}, text=True, capture_output=True, timeout=5 * DEADLINE)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)

@@ -91,7 +91,7 @@ class Kcl(unittest.TestCase):
         project = Project(self, "kcl", "Shipper")
         (project.folder / "shop").write_text(self.SHOP)
         (project.folder / "shop").chmod(0o755)
-        run = project.drill("shipper.jar", "--before", "2s", "--routing", "start_timeout=5m")
+        run = project.drill("shipper.jar", "--before", "2s", "--routing", "quick,start_timeout=5m")
         self.assertEqual([row["table"] for row in notes.of_run(run)["by_table"]], ["orders"])
         self.assertIn('"shipper"', json.dumps(list(json_lines(run / "journal.ndjson.gz"))))
         log = (run / f"service-{EUROPE}.log").read_text()

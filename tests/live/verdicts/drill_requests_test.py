@@ -249,7 +249,7 @@ class Outcomes(Runs):
 
     def test_users_move_one_after_another_and_stragglers_last(self):
         """All resolvers have a user, so the share of the failures falls evenly over the TTL."""
-        routing = "ttl=2s,stragglers=0.001,straggle=2s"
+        routing = "quick,ttl=2s,stragglers=0.001,straggle=2s"
         self.finish(self.start(*self.drill("crash", "--request", "GET /status/200", "--request", "GET /put/orders",
                                            "--rate", "85", "--routing", routing, "--for", "6s")), PASS)
         operations = self.operations("crash")

@@ -11,6 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib.cluster import DEADLINE, TIDEMARK, main
+from lib.records import plain_template
 from lib.stacks import SERVICE, TABLES
 
 # COUNT users each send a request every 0.2 s. They record the time and the number of each failed request.
@@ -88,40 +89,38 @@ class AsOnAws(Scaled):
 
 
 class Lengths(Drill):
-    def lengths(self, *options):
+    def phases(self, *options):
         done = self.drill("--outages", "crash", "--print", *options)
-        return [phase["for"] for phase in json.loads(done.stdout)["phases"][1:]]
+        return [" ".join(filter(None, (phase.get("run_delay"), phase.get("for"), phase.get("until", {}).get("timeout"))))
+                for phase in json.loads(done.stdout)["phases"][2:]]
 
-    def test_the_outage_outlasts_the_routing(self):
-        for options, expected in [((), ["5s", "20s", "15s"]), (("--failover", "60s"), ["5s", "65s", "15s"]),
-                                  (("--routing", "route53"), ["5s", "183s", "183s"]),
-                                  (("--routing", "route53", "--failover", "200s"), ["5s", "205s", "183s"]),
-                                  (("--routing", "route53,manual"), ["5s", "72s", "72s"]),
-                                  (("--routing", "stragglers=0.1,straggle=44s"), ["5s", "60s", "60s"]),
-                                  (("--routing", "route53", "--for", "9s", "--after", "1s"), ["5s", "9s", "1s"])]:
-            self.assertEqual(self.lengths(*options), expected, options)
+    def test_the_outage_outlasts_the_routing_and_runs_on_to_the_rto(self):
+        runbook = "--runbook-failover", "a", "--runbook-failback", "b", "--runbook-delay", "30s"
+        for options, expected in [(("--routing", "quick"), ["20s", "15s"]),
+                                  (("--routing", "quick", "--rto", "60s"), ["20s 45s", "15s"]),
+                                  (("--routing", "quick", "--takeover", "60s"), ["65s", "15s"]),
+                                  ((), ["183s", "15s 168s"]),
+                                  (("--routing", "ttl=10s", "--rto", "200s"), ["123s 82s", "15s 108s"]),
+                                  (("--routing", "manual"), ["72s", "15s 57s"]),
+                                  (("--routing", "manual", *runbook), ["30s", "72s", "30s", "15s 57s"]),
+                                  (("--routing", "quick,stragglers=0.1,straggle=44s"), ["60s", "15s 45s"]),
+                                  (("--for", "99s", "--after", "40s", "--rto", "1h", *runbook), ["30s 99s", "30s 40s"])]:
+            self.assertEqual(self.phases(*options), expected, options)
 
     def test_a_short_outage_gets_the_length_that_it_needs(self):
-        short = self.drill("--outages", "all", "--routing", "route53", "--for", "65s", "--out", "out").stderr
+        short = self.drill("--outages", "all", "--jobs", "1", "--for", "65s", "--out", "out").stderr
         self.assertIn("--for 183s", short)
         self.assertIn(f"{round(8 * (5 + 65 + 183 + 10) / 60)} min", short)
-        self.assertNotIn("--for", self.drill("--outages", "crash", "--routing", "route53", "--out", "out").stderr)
+        self.assertNotIn("--for", self.drill("--outages", "crash", "--out", "out").stderr)
 
-    def warnings(self, *options, **more):
-        done = self.drill("--outages", "crash", "--json", "--out", "out", *options, **more)
-        return " ".join(line["text"] for line in json.loads(done.stdout)["not_tested"] if "--routing" in line["text"])
-
-    def test_the_quick_default_is_named_where_it_judges_a_time(self):
-        self.assertRegex(self.warnings("--failover", "9s"), "146 s.*--routing route53")
-        self.assertRegex(self.warnings("--user-outage", "9s", "--routing", "nearest"), "146 s")
-        for options in ("--rpo", "2s"), ("--failover", "9s", "--routing", "quick"), \
-                ("--failover", "9s", "--routing", "ttl=5s"):
-            self.assertEqual(self.warnings(*options), "")
-
-    def test_the_warning_names_the_routing_of_the_templates(self):
-        record = {"Type": "AWS::Route53::RecordSet", "Properties": {"Failover": "PRIMARY", "TTL": 30}}
-        (self.folder / "dns.json").write_text(json.dumps({"Resources": {"Record": record}}))
-        self.assertIn("--routing template", self.warnings("--failover", "9s", "--tables", "dns.json"))
+    def test_the_default_is_the_files_records_or_else_route_53(self):
+        def routing(*options):
+            return json.loads(self.drill("--outages", "crash", "--print", *options).stdout)["service"]
+        (self.folder / "dns.json").write_text(json.dumps(plain_template("api")))
+        self.assertEqual(routing()["preset"], "route53")
+        self.assertEqual(len(routing("--tables", "dns.json")["records"]), 2)
+        for setting in "quick", "route53", "nearest":
+            self.assertNotIn("records", routing("--tables", "dns.json", "--routing", setting))
 
 
 if __name__ == "__main__":

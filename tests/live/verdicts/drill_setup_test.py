@@ -218,7 +218,7 @@ class Instances(Drill):
 
     def test_users_who_stay_did_not_fail_over_even_if_it_never_returns(self):
         report = self.drill(SLOW, GOOD, service=self.at_second_start("sleep 600"),
-                            options=["--routing", "policy=manual"])
+                            options=["--routing", "quick,manual"])
         notes.one(report, "did_not_fail_over", region=USA)
 
     def crashing_in(self, code, region):

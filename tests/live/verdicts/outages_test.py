@@ -27,6 +27,7 @@ from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
 from lib.drawn_runs import save
 from lib.drill import json_lines
 from lib.openapi_check import OpenApiCheck
+from lib.records import plain_template
 from lib.refusals import expect_refusal
 from lib.sandbox import guarded, require_namespaces
 
@@ -297,18 +298,13 @@ class FirstDrill(Case):
         shutil.copytree(SHOP, self.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("runs"))
 
     def test_each_routing_makes_the_outage_long_enough(self):
-        (self.folder / "dns.json").write_text(json.dumps({"Resources": {
-            "Check": {"Type": "AWS::Route53::HealthCheck", "Properties": {"HealthCheckConfig": {
-                "Type": "HTTP", "ResourcePath": "/health", "RequestInterval": 10, "FailureThreshold": 1}}},
-            **{role: {"Type": "AWS::Route53::RecordSet", "Properties": {
-                "Failover": role, "TTL": "8", "HealthCheckId": {"Ref": "Check"}}}
-               for role in ("PRIMARY", "SECONDARY")}}}))
+        (self.folder / "dns.json").write_text(json.dumps(plain_template("api", RequestInterval=10, FailureThreshold=1)))
         file, lengths = (SHOP / "tidemark.yaml").read_text().replace("tables.yaml", "[tables.yaml, dns.json]"), []
-        for routing in re.findall(r"(?m)^\| .* \| `(preset: .*?)`", FIRST_DRILL.read_text()):
+        for routing in ["", *re.findall(r"(?m)^\| .* \| `(preset: .*?)`", FIRST_DRILL.read_text())]:
             (self.folder / "tidemark.yaml").write_text(file.replace("preset: quick", routing))
             scenario = yaml.safe_load(self.tidemark(0, "drill", "--outages", "hang", "--print").stdout)
             lengths.append(scenario["phases"][-2]["for"])
-        self.assertEqual(lengths, ["24s", "183s", "63s", "183s"])
+        self.assertEqual(lengths, ["51s", "183s", "63s", "183s"])
 
     def test_the_step_of_ci_leaves_the_summary_and_the_folder(self):
         _, drill, upload = yaml.safe_load(first_drill_block("upload-artifact"))
@@ -449,7 +445,8 @@ class Examples(Case):
             "homes": (0, "dns,errors", "--tables", "tables.yaml", "--cluster", "homes.yaml",
                       "--accept", "no_sandbox", "--", *WRITE),
             "service": (0, "crash,isolated", "--tables", SHOP / "tables.yaml", "--health", "/health", "--accept",
-                        "overwrites=orders", "--service", shlex.join([sys.executable, f"{SHOP}/shop.py"]), "--",
+                        "overwrites=orders", "--routing", "quick",
+                        "--service", shlex.join([sys.executable, f"{SHOP}/shop.py"]), "--",
                         sys.executable, SHOP / "users.py", "99")}
         times = "--jobs", "2", "--before", "2s", "--for", "8s", "--after", "8s"
         with ThreadPoolExecutor(len(drills)) as threads:

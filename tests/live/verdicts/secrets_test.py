@@ -110,7 +110,7 @@ class Secrets(unittest.TestCase):
 
     def test_the_drill_of_a_service_and_its_repeat(self):
         self.save("project.yaml", {
-            "tables": "table.json", "env": ENV, "service": {"exec": app("serve")},
+            "tables": "table.json", "env": ENV, "service": {"exec": app("serve"), "preset": "quick"},
             "drill": {"requests": ["POST /orders no JSON"], "headers": HEADERS, "setup": app("pass"),
                       "check": app("fail")}})
         drill = "drill", "--cluster", "project.yaml", "--outages", "isolated", *SHORT, \
@@ -161,7 +161,7 @@ class Secrets(unittest.TestCase):
         self.expect_seen(ENV | OPTIONS)
 
     def test_a_path_that_repeats_a_value_is_only_in_the_scenario(self):
-        self.save("tidemark.yaml", {"tables": "table.json", "env": ENV, "service": {"exec": app("serve")},
+        self.save("tidemark.yaml", {"tables": "table.json", "env": ENV, "service": {"exec": app("serve"), "preset": "quick"},
                                     "drill": {"requests": [f"POST /orders/{ENV['PLAIN']} 1"], "headers": HEADERS}})
         printed = self.tidemark([PASS], "drill", "--outages", "isolated", *SHORT, "--out", "out")
         self.assertIn("POST /orders/$PLAIN", printed)

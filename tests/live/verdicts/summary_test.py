@@ -38,7 +38,7 @@ SHORT = "--before", "500ms", "--for", "2s", "--after", "2s"
 
 def service(*mistakes, routing="threshold=2,ttl=200ms", health="/health", paths=("/orders", "/carts")):
     return ["--service", shlex.join([*APP, *mistakes]), "--health", health, "--rate", "20", "--routing",
-            f"interval=800ms,checkers=1,{routing}",
+            f"quick,interval=800ms,checkers=1,{routing}",
             *(word for path in paths for word in ("--request", f"POST {path}"))]
 
 

@@ -143,6 +143,42 @@ static void a_wait_for_cold_starts_has_a_limit_and_fails_nothing(void **state)
     expect_until(5000, "0 begin phase; 4000 end phase fault0");
 }
 
+static void an_outage_runs_on_until_users_have_been_calm_for_long_enough(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t calm_ns;
+        const char *actions;
+    } cases[] = {{6 * ENGINE_SECOND_NS, "20000 end drain"},
+                 {15 * ENGINE_SECOND_NS, "30000 end drain"},
+                 {900 * ENGINE_SECOND_NS, "80000 end drain"}};
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        start(PROGRAM "phases: [{for: 20s, until: {recovered: true, timeout: 60s}}]");
+        seen.load.calm_ns = zero_ns + cases[i].calm_ns;
+        expect_until(0, "0 begin phase");
+        expect_until(90000, cases[i].actions);
+    }
+}
+
+static void a_run_ends_after_the_last_user_has_been_back_for_a_while(void **state)
+{
+    (void)state;
+    start(PROGRAM "service: {exec: a}, phases: [{until: {returned: 15s, timeout: 183s}}]");
+    seen.load.returned = true;
+    expect_until(10000, "0 begin phase");
+    seen.load.returned = false;
+    expect_until(100000, "");
+    seen.load.returned = true;
+    expect_until(200000, "115000 end drain");
+}
+
+static void a_step_waits_for_its_delay(void **state)
+{
+    (void)state;
+    start(PROGRAM "phases: [{run: a, run_delay: 30s, runbook: us-east-1}]");
+    expect_until(40000, "0 begin phase; 30000 step");
+}
+
 static void a_phase_counts_only_its_own_writes(void **state)
 {
     (void)state;
@@ -339,6 +375,9 @@ int main(void)
         cmocka_unit_test(faults_begin_at_their_times),
         cmocka_unit_test(stop_if_must_hold_without_a_break),
         cmocka_unit_test(a_wait_for_cold_starts_has_a_limit_and_fails_nothing),
+        cmocka_unit_test(an_outage_runs_on_until_users_have_been_calm_for_long_enough),
+        cmocka_unit_test(a_run_ends_after_the_last_user_has_been_back_for_a_while),
+        cmocka_unit_test(a_step_waits_for_its_delay),
         cmocka_unit_test(a_phase_counts_only_its_own_writes),
         cmocka_unit_test(a_wait_for_homes_follows_the_back_end),
         cmocka_unit_test(an_ended_program_is_not_awaited),

@@ -153,7 +153,7 @@ static void phases(void **state)
                 "under `faults`\n");
     must_refuse(HEAD "phases: [{until: {timeout: 1s}}]\n",
                 "x.yaml:2: phases[0].until: nothing to wait for: expected converged, caught_up, "
-                "leaders, served, warm, writes or homes_written\n");
+                "leaders, served, warm, recovered, returned, writes or homes_written\n");
     must_refuse(HEAD "phases: [{until: {warm: true}}]\n",
                 "x.yaml:2: phases[0].until.warm: this needs a `service`\n");
     must_refuse(HEAD "phases: [{until: {writes: 0}}]\n",

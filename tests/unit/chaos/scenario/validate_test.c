@@ -84,7 +84,7 @@ static void all_mistakes_at_once(void **state)
                 "x.yaml:2: cluster.durability: expected fsync or os, but this is 'x'\n"
                 "x.yaml:3: workload.mix: expected a mapping, but this is a single value\n"
                 "x.yaml:5: phases[0].until.timeout: expected a time such as 250ms, 2s, 1m30s or "
-                "PT1M, from 100ms to 1h, but this is '0'\n");
+                "PT1M, from 100ms to 24h, but this is '0'\n");
 }
 
 static void words_of_other_tools(void **state)

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The routing that files of tables give: its settings, their places, and what is refused. */
+/* The records and checks that files of tables give, and what is refused. */
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -16,298 +16,289 @@
 #include "conflict/region_id.h"
 
 #define FIXTURES "tests/fixtures/tables/routing/"
+#define US "us-east-1"
+#define EU "eu-west-1"
+#define TABLE                                                                                      \
+    "{TableName: dogs, BillingMode: PAY_PER_REQUEST, KeySchema: [{AttributeName: id, KeyType: "    \
+    "HASH}], AttributeDefinitions: [{AttributeName: id, AttributeType: S}]}"
 
 struct row {
-    const char *text;     /* of the file f, or the path of a fixture */
-    const char *given;    /* a key that the user has set, or NULL */
-    const char *settings; /* the values that the files give; NULL: they are refused */
-    const char *named[3]; /* parts of the report or of the refusal; it must lack those after ! */
+    const char *text;                   /* of the file f.yaml, or the path of a fixture */
+    const char *wiring;                 /* as `describe` writes it; NULL: the files are refused */
+    const char *named;                  /* a part of the refusal, or of the report; may be NULL */
+    const char *given;                  /* the user's keys, as JSON; may be NULL */
+    const char *parameter, *other_text; /* the second is that of g.yaml; each may be NULL */
 };
 
-static void read_files(const char *text, struct table_plans *plans)
+static void read_files(const struct row *row, const json_t *given, json_t *imports,
+                       struct table_plans *plans)
 {
-    bool is_path = strncmp(text, FIXTURES, strlen(FIXTURES)) == 0;
+    const bool is_path = strncmp(row->text, FIXTURES, strlen(FIXTURES)) == 0;
+    const uint16_t usa = region_id_find(bytes_literal(US));
     struct buf error cleanup(buf_deinit) = {0};
     struct table_sources sources cleanup(sources_deinit) = {
-        .tables = is_path ? json_pack("[s]", text) : json_pack("[s, s]", "table", "f"),
+        .tables =
+            is_path
+                ? json_pack("[s, s*]", row->text,
+                            strstr(row->text, "stacks/") ? "docs/examples/shop/tables.yaml" : NULL)
+                : json_pack("[s, s, s*]", "table", "f.yaml", row->other_text ? "g.yaml" : NULL),
+        .parameters = json_pack("[s*]", row->parameter),
         .texts = is_path ? NULL
-                         : json_pack("{s:s, s:s}", "f", text, "table",
-                                     "{TableName: dogs, BillingMode: PAY_PER_REQUEST, KeySchema: "
-                                     "[{AttributeName: id, KeyType: HASH}], AttributeDefinitions: "
-                                     "[{AttributeName: id, AttributeType: S}]}")};
-    plans_init(plans, region_id_find(bytes_literal("us-east-1")), NULL);
+                         : json_pack("{s:s, s:s, s:s*}", "f.yaml", row->text, "table", TABLE,
+                                     "g.yaml", row->other_text)};
+    plans_init(plans, usa, NULL);
+    plans->routes =
+        (struct plan_routes){UINT64_C(1) << usa | UINT64_C(1) << region_id_find(bytes_literal(EU)),
+                             json_object_get(given, "places"), imports, .exports = imports};
     if (!sources_read(&sources, plans, &error))
-        fail_msg("%s: %s", text, buf_text(&error));
-    assert_string_equal(buf_text(&plans->notes), "");
+        fail_msg("%s: %s", row->text, buf_text(&error));
+}
+
+/* Appends the values but the ids, and in place of an id the values of that check. */
+static void describe(const json_t *service, json_t *part, struct buf *to)
+{
+    json_each_member(key, value, part) {
+        if (json_is_string(value) && strcmp(key, "id") != 0 && strcmp(key, "name") != 0)
+            buf_printf(to, "%s%s", to->len > 0 && to->at[to->len - 1] != '(' ? " " : "",
+                       json_string_value(value));
+        if (part == service && strcmp(key, "checks") == 0)
+            continue;
+        json_each(element, value) {
+            json_t *inner = element;
+            json_each(check, json_object_get(service, "checks"))
+                inner = json_equal(json_object_get(check, "id"), element) ? check : inner;
+            buf_printf(to, " (%s", json_is_string(inner) ? json_string_value(inner) : "");
+            describe(service, inner, to);
+            buf_append_u8(to, ')');
+        }
+    }
 }
 
 static void assert_row(const struct row *row)
 {
     struct table_plans plans cleanup(plans_deinit);
     struct buf report cleanup(buf_deinit) = {0}, error cleanup(buf_deinit) = {0};
-    struct buf values cleanup(buf_deinit) = {0};
+    struct buf wiring cleanup(buf_deinit) = {0};
     json_t *given cleanup(json_release) =
-        row->given != NULL ? json_pack("{s:s}", row->given, "mine") : json_object();
-    read_files(row->text, &plans);
-    json_t *settings cleanup(json_release) = route53_routing_choose(&plans, given, &report, &error);
-    json_each_member(key, value, settings)
-        buf_printf(&values, "%s%s", values.len > 0 ? " " : "", json_string_value(value));
-    const char *lines = buf_text(settings != NULL ? &report : &error);
-    bool good = (settings != NULL) == (row->settings != NULL) &&
-                (settings == NULL || strcmp(buf_text(&values), row->settings) == 0);
-    for (size_t i = 0; i < array_len(row->named) && row->named[i] != NULL; i++)
-        good &= *row->named[i] == '!' ? strstr(lines, row->named[i] + 1) == NULL
-                                      : strstr(lines, row->named[i]) != NULL;
-    if (!good)
-        fail_msg("%.600s\ngave '%s'\n%s", row->text, buf_text(&values), lines);
+        json_loads(row->given != NULL ? row->given : "{}", 0, NULL);
+    json_t *imports cleanup(json_release) = json_object();
+    read_files(row, given, imports, &plans);
+    plans_deinit(&plans);
+    read_files(row, given, imports, &plans);
+    json_t *service cleanup(json_release) = route53_routing_choose(&plans, given, &report, &error);
+    describe(service, service, &wiring);
+    const char *lines = buf_text(service != NULL ? &report : &error);
+    if ((service != NULL) != (row->wiring != NULL) ||
+        (service != NULL && strcmp(buf_text(&wiring), row->wiring) != 0) ||
+        (row->named != NULL && strstr(lines, row->named) == NULL))
+        fail_msg("%.900s\ngave '%s'\n%s", row->text, buf_text(&wiring), lines);
 }
 
 #define ASSERT_ROWS(rows)                                                                          \
     for (size_t i = 0; i < array_len(rows); i++)                                                   \
     assert_row(&(rows)[i])
 
+// clang-format off
 /* Each resource has a line of its own, from line 2 on. */
 #define STACK(resources) "Resources:\n" resources
-#define CHECK(name, config)                                                                        \
-    " " name ": {Type: AWS::Route53::HealthCheck, Properties: {HealthCheckConfig: {" config "}}}"  \
-    "\n"
-#define RECORD(name, properties)                                                                   \
-    " " name ": {Type: AWS::Route53::RecordSet, Properties: {" properties "}}\n"
-#define FAST "Type: HTTP, ResourcePath: /up, RequestInterval: 10, FailureThreshold: 1"
-#define FAST_SETTINGS "failover /up 10s 1 5s"
-#define PRIMARY(id) RECORD("Main", "Failover: PRIMARY, TTL: 5, HealthCheckId: " id)
-#define CHECKED(config) STACK(CHECK("Probe", config) PRIMARY("!Ref Probe"))
-#define ALIAS(evaluates) "AliasTarget: {DNSName: !GetAtt A.B, EvaluateTargetHealth: " evaluates "}"
+#define RESOURCE(name, type, properties) " " name ": {Type: AWS::" type ", Properties: {" properties "}}\n"
+#define CHECK(name, config) RESOURCE(name, "Route53::HealthCheck", "HealthCheckConfig: {" config "}")
+#define RECORD(name, properties) RESOURCE(name, "Route53::RecordSet", properties)
+#define ROUTED(name, properties) RECORD(name, "Name: api.test, SetIdentifier: " name ", " properties)
+#define TO(host) "TTL: 5, ResourceRecords: [" host "]"
+#define ALIAS(host, evaluates) "AliasTarget: {DNSName: " host ", EvaluateTargetHealth: " evaluates "}"
+#define ASKS(host) "Type: TCP, FullyQualifiedDomainName: " host
+#define SPARE ROUTED("Spare", "Failover: SECONDARY, " TO(EU ".test"))
+#define MAIN(properties) ROUTED("Main", "Failover: PRIMARY, " properties) SPARE
+#define MAIN_WITH(id) MAIN(TO(US ".test") ", HealthCheckId: " id)
+#define CHECKED(config) STACK(CHECK("Probe", config) MAIN_WITH("!Ref Probe"))
+#define HTTP "Type: HTTP, IPAddress: " US
+#define PAIR(check) "(primary " US check ") (secondary " EU ")"
+#define OWN_TCP "5s 30s 3 " PAIR(" (tcp " US " " US ".test)")
+#define NAME(label) "{\"name\": \"" label ".example.com\"}"
+#define BOTH(before, after) "(primary " US " (" before US after ")) (secondary " EU " (" before EU after "))"
+#define ALARM_5XX " AWS/ApiGateway 5XXError Sum GreaterThanOrEqualToThreshold 5 60s 1 breaching"
 
 static void the_output_of_real_tools_is_read(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {FIXTURES "cdk.out", NULL, "nearest /ready 10s 2 60s", {"Shared.template.json:", "!Web"}},
-        {FIXTURES "terraform/plan.json", NULL, "failover /health?deep=1 10s 20s", {"!website"}},
-        {FIXTURES "failover.yaml",
-         NULL,
-         "failover /get/live 10s 2 45s",
-         {"yaml:25: Check", "yaml:38: Records"}},
+        {FIXTURES "cdk.out", "60s /ready 10s 2 (" EU " " EU " (http " EU " " EU ".example.com)) (" US " " US " (http " US " " US ".example.com))",
+         .named = "Shared.template.json:"},
+        {FIXTURES "terraform/plan.json", .wiring = "20s /health?deep=1 10s 3 (primary " US " (http " US " " US ".example.com)) (secondary " EU " (http " EU " " EU ".example.com))"},
+        {FIXTURES "failover.yaml", "45s /get/live 10s 2 " PAIR(" (http " US " " US ".example.com)"), .named = "yaml:25: Check"},
+        {FIXTURES "stacks/cdk.out", NULL, .named = "name="},
+        {FIXTURES "stacks/cdk.out", "30s /get/health 30s 3 " BOTH("http ", ""), .given = NAME("api")},
+        {FIXTURES "stacks/cdk.out", "30s " BOTH("alarm ", ALARM_5XX), .given = NAME("alarm")},
+        {FIXTURES "stacks/cdk.out", "30s (primary " US " (control shop-Usa " US ")) (secondary " EU " (control shop-Europe " EU "))", .given = NAME("control")},
+        {FIXTURES "stacks/cdk.out", "60s /get/group 5s 2 " BOTH("", " http 200 5s 5 1"), .given = NAME("balancer")},
+        {FIXTURES "stacks/terraform/plan.json", "30s /get/health 30s 3 " BOTH("http ", ""), .given = NAME("api")},
+        {FIXTURES "stacks/terraform/plan.json", "30s " BOTH("alarm ", ALARM_5XX), .given = NAME("alarm")},
+        {FIXTURES "stacks/terraform/plan.json", "30s (primary " US " (control shop-" US " " US ")) (secondary " EU " (control shop-" EU " " EU "))", .given = NAME("control")},
+        {FIXTURES "stacks/terraform/plan.json", "60s /get/group 5s 3 " BOTH("", " http 200 2s 3 1"), .given = NAME("balancer")},
     };
     ASSERT_ROWS(rows);
 }
 
-static void values_are_read_as_people_write_them(void **state)
+#define REST_API RESOURCE("Api", "ApiGateway::RestApi", "") RESOURCE("Live", "ApiGateway::Stage", "StageName: live")
+#define OF_API(path) "Type: HTTPS, FullyQualifiedDomainName: !Sub '${Api}.execute-api.${AWS::Region}.amazonaws.com', ResourcePath: " path
+#define ALARM(properties) CHECKED("Type: CLOUDWATCH_METRIC, AlarmIdentifier: {Name: !Ref A, Region: " US "}") \
+    RESOURCE("A", "CloudWatch::Alarm", "Statistic: Sum, Threshold: 1, EvaluationPeriods: 2, ComparisonOperator: LessThanThreshold, " properties)
+
+static void each_kind_of_check_is_read(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {"Resources:\r\n Probe:\r\n  Type: AWS::Route53::HealthCheck\r\n  Properties:\r\n"
-         "   HealthCheckConfig:\r\n    Type: HTTP\r\n    ResourcePath: up\r\n"
-         "    RequestInterval: '10'\r\n    FailureThreshold: \"1\"\r\n    Inverted: 'false'\r\n" //
-         RECORD("Main", "Failover: PRIMARY, TTL: '5', HealthCheckId: !GetAtt Probe.HealthCheckId"),
-         NULL,
-         FAST_SETTINGS,
-         {"f:8: Probe"}},
-        {CHECKED("<<: {" FAST "}"), NULL, FAST_SETTINGS, {0}},
-        {CHECKED("Type: HTTPS"), NULL, "failover / 5s", {"interval=30s", "threshold=3"}},
-        {CHECKED("Type: TCP, RequestInterval: 10.0"), NULL, "failover 10s 5s", {0}},
-        {"service: shop\nprovider: {name: aws}\ncustom: {ttl: 5}\nresources:\n Resources:\n"
-         " " CHECK("Probe", FAST) " " RECORD(
-             "Main", "Failover: PRIMARY, TTL: '${self:custom.ttl}', HealthCheckId: {Ref: Probe}"),
-         NULL,
-         FAST_SETTINGS,
-         {0}},
+        {"Resources:\r\n Probe:\r\n  Type: AWS::Route53::HealthCheck\r\n  Properties:\r\n   HealthCheckConfig:\r\n"
+         "    Type: HTTP\r\n    IPAddress: " US "\r\n    ResourcePath: up\r\n    RequestInterval: '10.0'\r\n"
+         "    Inverted: 'false'\r\n" MAIN_WITH("!GetAtt Probe.HealthCheckId"), "5s /up 10s 3 " PAIR(" (http " US ")"), .named = "f.yaml:8: Probe"},
+        {CHECKED("<<: {" ASKS(US ".test") "}"), .wiring = OWN_TCP},
+        {CHECKED(HTTP ", Inverted: True, Regions: [a, b, c]"), .wiring = "5s / 30s 3 " PAIR(" (true http " US " 6)")},
+        {CHECKED("Type: HTTPS_STR_MATCH, SearchString: ok, FullyQualifiedDomainName: API.test."), .wiring = "5s / 30s 3 " PAIR(" (http api.test ok)")},
+        {CHECKED(OF_API("/live/up")) REST_API, .wiring = "5s /up 30s 3 " PAIR(" (http " US ")")},
+        {CHECKED(OF_API("!Sub '/${Live}'")) REST_API, .wiring = "5s / 30s 3 " PAIR(" (http " US ")")},
+        {CHECKED(OF_API("/up")) REST_API, .wiring = "5s " PAIR(" (forbidden " US " /up 30s 3)")},
+        {CHECKED("Type: CALCULATED, HealthThreshold: 1, ChildHealthChecks: [!Ref A, !Ref B]") CHECK("A", HTTP) CHECK("B", HTTP ", FailureThreshold: 1"),
+         .wiring = "5s / 30s 3 " PAIR(" (calculated (http " US ") (http " US " 1) 1)")},
+        {CHECKED("Type: RECOVERY_CONTROL, Inverted: true, RoutingControlArn: 'arn:a/routingcontrol/b'"),
+         .wiring = "5s " PAIR(" (true control b arn:a/routingcontrol/b " US " true)")},
+        {ALARM("Namespace: Shop, MetricName: Orders, Period: 120, Dimensions: [{Name: a, Value: b}]"),
+         .wiring = "5s " PAIR(" (alarm " US " Shop Orders Sum LessThanThreshold 1 120s 2 missing (a=b))")},
+        {CHECKED(ASKS(US ".test") ", RequestInterval: !ImportValue a"), "3 " PAIR(" (http " US " " US ".test)"),
+         .given = "{\"health\": \"/mine\", \"interval\": \"1s\", \"ttl\": \"1s\"}"},
+        {CHECKED(HTTP ", RequestInterval: 10") ROUTED("Third", TO("a")), "5s / 10s 3", .given = "{\"policy\": \"nearest\"}"},
     };
     ASSERT_ROWS(rows);
 }
 
-#define TWO_CHECKS STACK(CHECK("Probe", FAST) CHECK("Other", "Type: TCP, Inverted: true"))
-#define EXPORTED TWO_CHECKS "Outputs: {Id: {Value: !Ref Probe, Export: {Name: a.b}}}\n---\n"
+#define BALANCER RESOURCE("Lb", "ElasticLoadBalancingV2::LoadBalancer", "")
+#define GROUP RESOURCE("Web", "ElasticLoadBalancingV2::TargetGroup", "HealthCheckPath: /up, Matcher: {HttpCode: 200-299}")
+#define OF_EACH(policy) RECORD("Own", "Name: api.test, SetIdentifier: !Ref AWS::Region, " policy ", " ALIAS("!GetAtt Lb.DNSName", "false")) BALANCER
+#define WITH_ROLE "Parameters: {Role: {Type: String, Default: PRIMARY}}\n" STACK(OF_EACH("Failover: !Ref Role"))
+#define IN_FILE(name, role) STACK(ROUTED(name, "Failover: " role ", " ALIAS("!GetAtt Lb.DNSName", "false")) BALANCER)
 
-static void only_routed_records_and_their_checks_count(void **state)
+static void targets_are_followed_to_their_regions(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {TWO_CHECKS PRIMARY("!Ref Probe") RECORD("Plain", "TTL: 9, HealthCheckId: !Ref Other"),
-         NULL,
-         FAST_SETTINGS,
-         {"!Other", "!Plain"}},
-        {CHECKED(FAST) " Off: {Type: AWS::Route53::RecordSet, Condition: Never, Properties: "
-                       "{Region: eu-west-1}}\nConditions: {Never: !Equals [a, b]}",
-         NULL,
-         FAST_SETTINGS,
-         {"!Off"}},
-        {EXPORTED STACK(PRIMARY("!ImportValue a.b")), NULL, FAST_SETTINGS, {0}},
-        {EXPORTED STACK(PRIMARY("{'Fn::GetStackOutput': {StackName: s, OutputName: Id}}")),
-         NULL,
-         FAST_SETTINGS,
-         {0}},
-        {EXPORTED STACK(PRIMARY("!ImportValue c")), NULL, NULL, {"f:3: Other"}},
-        {STACK(CHECK("Probe", FAST) PRIMARY("abc")), NULL, FAST_SETTINGS, {"f:3: Main: ", "count"}},
-        {STACK(PRIMARY("abc")), NULL, "failover 5s", {"f:2: Main: ", "check"}},
+        {STACK(OF_EACH("Region: !Ref AWS::Region")), .wiring = "60s (" US " " US ") (" EU " " EU ")"},
+        {WITH_ROLE, "60s " PAIR(""), .parameter = EU ":Role=SECONDARY"},
+        {WITH_ROLE, NULL, .named = "REGION:NAME=VALUE"},
+        {IN_FILE("Main", "PRIMARY"), .wiring = "60s (primary " US ")"},
+        {IN_FILE("Main", "PRIMARY"), NULL, "g.yaml=REGION", .other_text = IN_FILE("Spare", "SECONDARY")},
+        {IN_FILE("Main", "PRIMARY"), "60s " PAIR(""), .given = "{\"places\": {\"g.yaml\": \"" EU "\"}}", .other_text = IN_FILE("Spare", "SECONDARY")},
+        {STACK(MAIN(TO("192.0.2.1"))), NULL, .named = "192.0.2.1=REGION"},
+        {STACK(MAIN(TO("192.0.2.1"))), "5s " PAIR(""), .given = "{\"places\": {\"192.0.2.1\": \"" US "\"}}"},
+        {STACK(ROUTED("A", "Region: " EU ", HealthCheckId: !Ref P, " TO("a.test")) CHECK("P", ASKS("a.test"))), .wiring = "5s 30s 3 (" EU " " EU " (tcp " EU " a.test))"},
+        {STACK(MAIN(ALIAS("own.test", "false")) RECORD("Own", "Name: own.test., TTL: 300, ResourceRecords: [" US ".test]")), "300s " PAIR(""), .named = "f.yaml:4: Own"},
+        {STACK(MAIN(ALIAS("w.test", "true")) RECORD("W", "Name: w.test, SetIdentifier: a, Weight: 7, " TO(US ".test"))),
+         .wiring = "5s (primary w.test true) (secondary " EU ") (7 " US ")"},
+        {STACK(MAIN(ALIAS("!GetAtt Lb.DNSName", "true")) BALANCER GROUP), .wiring = "60s /up 30s 2 " PAIR(" (" US " http 200-299 5s 5 1)")},
+        {STACK(MAIN(ALIAS("d-a.execute-api." US ".amazonaws.com", "true"))), .wiring = "60s " PAIR(" (" US " gateway 30s 3)")},
+        {STACK(MAIN(TO(US ".test")) ROUTED("Six", "Type: AAAA, Failover: PRIMARY, " TO(EU ".test")) RECORD("Mail", "Name: m.test, SetIdentifier: a, " TO("b"))), .wiring = "5s " PAIR("")},
+        {STACK(RESOURCE("Api", "Serverless::Api", "Domain: {DomainName: api.test, Route53: {Region: !Ref AWS::Region, SetIdentifier: !Ref AWS::Region}}")),
+         .wiring = "60s (" US " " US ") (" EU " " EU ")"},
+        {STACK(MAIN_WITH("!ImportValue a.b")), OWN_TCP, .other_text = STACK(CHECK("Probe", ASKS(US ".test"))) "Outputs: {Id: {Value: !Ref Probe, Export: {Name: a.b}}}"},
+        {STACK(MAIN_WITH("{'Fn::GetStackOutput': {StackName: s, OutputName: Id}}")), OWN_TCP, .other_text = STACK(CHECK("Probe", ASKS(US ".test"))) "Outputs: {Id: {Value: !Ref Probe}}"},
+        {"Parameters: {Id: {Type: String}}\n" STACK(CHECK("Probe", ASKS(US ".test")) MAIN_WITH("!Ref Id")), OWN_TCP, .parameter = "Id=Probe"},
     };
     ASSERT_ROWS(rows);
 }
 
-#define SECOND(properties) CHECKED(FAST) RECORD("Second", properties)
-
-static void a_setting_settles_what_the_files_do_not(void **state)
+static void a_refusal_names_its_resource(void **state)
 {
     (void)state;
-    static const struct {
-        const char *text, *key, *place, *settings;
-    } cases[] = {
-        {SECOND("Failover: SECONDARY, TTL: 6"), "ttl", "f:4: Second", "failover /up 10s 1"},
-        {SECOND("Failover: SECONDARY, " ALIAS("no")), "ttl", "f:3: Main", "failover /up 10s 1"},
-        {SECOND("Failover: SECONDARY, TTL: 5m"), "ttl", "5m", "failover /up 10s 1"},
-        {SECOND("Failover: SECONDARY, TTL: 5, TTL: 5"), "ttl", "f:4", "failover /up 10s 1"},
-        {SECOND("Region: eu-west-1, TTL: 5, HealthCheckId: !Ref Probe"), "policy", "f:4: Second",
-         "/up 10s 1 5s"},
-        {SECOND("Failover: SECONDARY, TTL: 5, HealthCheckId: !Ref Slow")
-             CHECK("Slow", "Type: HTTP, ResourcePath: /up, FailureThreshold: 1"),
-         "interval", "f:5: Slow", "failover /up 1 5s"},
-        {CHECKED("Type: HTTP, ResourcePath: !Sub '/${Api.Stage}'"), "health", "Api.Stage",
-         "failover 5s"},
-        {CHECKED("Type: HTTP, ResourcePath: \"/a\\r\\nHost: b\""), "health", "f:2", "failover 5s"},
-        {CHECKED("Type: TCP, FailureThreshold: 0"), "threshold", "f:2", "failover 5s"},
-        {STACK(RECORD("Main", "Region: eu-west-1, TTL: 86400, HealthCheckId: a")), "ttl", "86400",
-         "nearest"},
-        {CHECKED("Type: HTPS"), "policy", "f:2: Probe", "5s"},
-        {CHECKED("Type: TCP, Inverted: True"), "policy", "f:2: Probe", "5s"},
-        {CHECKED("Type: TCP, Disabled: 'true'"), "policy", "f:2: Probe", "5s"},
-        {CHECKED("Type: TCP, Disabled: !ImportValue Off"), "policy", "Off", "5s"},
-        {STACK(RECORD("Main", "Failover: PRIMARY, TTL: 5")), "policy", "f:2: Main", "5s"},
-        {STACK(RECORD("Main", "Failover: SECONDARY, TTL: 5")), "policy", "f:2: Main", "5s"},
-        {STACK(RECORD("Main", "Region: eu-west-1, " ALIAS("false"))), "policy", "f:2", "60s"},
-        {CHECKED(FAST) " Group: {Type: AWS::Route53::RecordSetGroup, Properties: {RecordSets: !If "
-                       "[Unknown, [], []]}}",
-         "policy", "f:4: Group", "/up 10s 1 5s"},
-        {CHECKED(FAST) " Fn::ForEach::A: [B, [c], {D: {Type: AWS::Route53::RecordSet}}]", "policy",
-         "f:4", "/up 10s 1 5s"},
+    static const char *const cases[][2] = {
+        {STACK(RECORD("Plain", "Name: a, TTL: 9")), "--tables"},
+        {STACK(ROUTED("Geo", "GeoLocation: {CountryCode: DE}, " TO(EU))), "f.yaml:2: Geo"},
+        {STACK(MAIN(TO(US)) RECORD("Geo", "Name: g.test, SetIdentifier: a, " TO("api.test"))), "f.yaml:4: Geo"},
+        {STACK(RESOURCE("Front", "GlobalAccelerator::Accelerator", "")), "f.yaml:2: Front"},
+        {STACK(RESOURCE("Front", "CloudFront::Distribution", "DistributionConfig: {OriginGroups: {Items: [{Id: a}]}}")), "f.yaml:2: Front"},
+        {STACK(MAIN(ALIAS("d1.cloudfront.net", "false"))), "f.yaml:2: Main"},
+        {"Conditions: {Never: !Equals [a, b]}\n" STACK(" Off: {Type: AWS::Route53::RecordSet, Condition: Never, Properties: {Region: a}}"), "Never"},
+        {"Parameters: {Host: {Type: String}}\n" STACK(MAIN(TO("!Ref Host"))), "--parameters Host="},
+        {STACK(MAIN(TO("ap-south-1.test"))), "--regions"},
+        {STACK(MAIN(ALIAS("api.test", "true"))), "f.yaml:2: Main"},
+        {STACK(MAIN(ALIAS("a." US ".elb.amazonaws.com", "true"))), "--health"},
+        {STACK(MAIN("TTL: 5m, ResourceRecords: [" US "]")), "5m"},
+        {STACK(MAIN("TTL: 86400, ResourceRecords: [" US "]")), "86400"},
+        {STACK(MAIN(TO(US) ", TTL: 5")), "f.yaml:2: Main"},
+        {STACK(MAIN_WITH("abc")), "f.yaml:2: Main"},
+        {CHECKED("Type: HTPS"), "f.yaml:2: Probe"},
+        {CHECKED(ASKS("www.test")), "www.test=REGION"},
+        {CHECKED(HTTP ", FailureThreshold: 0"), "f.yaml:2: Probe"},
+        {CHECKED(HTTP ", ResourcePath: \"/a\\r\\nHost: b\""), "f.yaml:2: Probe"},
+        {CHECKED(HTTP ", Disabled: !ImportValue Off"), "Off"},
+        {CHECKED("Type: CALCULATED, ChildHealthChecks: [!Ref A]") CHECK("A", "Type: CALCULATED"), "f.yaml:5: A"},
+        {ALARM("Metrics: [{Id: a}]"), "f.yaml:5: A"},
+        {ALARM("Namespace: a, MetricName: b, Period: 10"), "f.yaml:5: A"},
+        {ALARM("Namespace: AWS/Lambda, MetricName: Errors, Period: 60"), "f.yaml:2: Probe"},
+        {CHECKED(HTTP) " Group: {Type: AWS::Route53::RecordSetGroup, Properties: {RecordSets: !If [Unknown, [], []]}}", "f.yaml:5: Group"},
+        {CHECKED(HTTP) " Fn::ForEach::A: [B, [c], {D: {Type: AWS::Route53::RecordSet}}]", "f.yaml:5"},
     };
-    for (size_t i = 0; i < array_len(cases); i++) {
-        assert_row(&(struct row){cases[i].text, NULL, NULL, {cases[i].key, cases[i].place, "!\r"}});
-        assert_row(&(struct row){cases[i].text, cases[i].key, cases[i].settings, {"=mine"}});
-    }
+    for (size_t i = 0; i < array_len(cases); i++)
+        assert_row(&(struct row){cases[i][0], NULL, .named = cases[i][1]});
 }
 
-static void what_is_not_modelled_is_named(void **state)
-{
-    (void)state;
-    static const struct row rows[] = {
-        {SECOND("Failover: SECONDARY, TTL: 5"), NULL, FAST_SETTINGS, {"!Probe: ", "!Main: "}},
-        {CHECKED(FAST), NULL, FAST_SETTINGS, {"f:3: Main: ", "secondary"}},
-        {CHECKED("Type: CLOUDWATCH_METRIC"), NULL, "failover 5s", {"f:2: Probe: "}},
-        {CHECKED("Type: CALCULATED"), NULL, "failover 5s", {"f:2: Probe: "}},
-        {CHECKED("Type: RECOVERY_CONTROL"), NULL, "failover 5s", {"f:2: Probe: ", "manual"}},
-        {CHECKED("Type: HTTPS_STR_MATCH"), NULL, "failover / 5s", {"f:2: Probe: "}},
-        {CHECKED(FAST ", Regions: [a, b, c]"), NULL, FAST_SETTINGS, {"f:2: Probe: ", "checkers"}},
-        {CHECKED("Type: TCP, Inverted: true"), "policy", "5s", {"f:2: Probe: "}},
-        {SECOND("SetIdentifier: a, Weight: 1, TTL: 9"), NULL, FAST_SETTINGS, {"f:4: Second: "}},
-        {STACK(RECORD("Main", "Region: eu-west-1, " ALIAS("true"))),
-         NULL,
-         "nearest 60s",
-         {"f:2: Main: "}},
-        {STACK(RECORD("Main", "SetIdentifier: a, Weight: 1")), "policy", NULL, {"f:2: Main: "}},
-        {STACK(CHECK("Probe", FAST) RECORD("Plain", "TTL: 9")), NULL, NULL, {"!Plain"}},
-    };
-    ASSERT_ROWS(rows);
-}
-
-#define TF_CHECK(address, values)                                                                  \
-    "{address: '" address "', type: aws_route53_health_check, name: c, values: {" values "}}"
-#define TF_FAST "type: HTTP, resource_path: /up, request_interval: 10, failure_threshold: 1"
-#define TF_PRIMARY "ttl: 5, alias: [], failover_routing_policy: [{type: PRIMARY}]"
-// clang-format off
+#define TF_CHECK(index, region) "{address: 'aws_route53_health_check.c[" index "]', type: aws_route53_health_check, values: {type: TCP, fqdn: " region ".test}}"
+#define TF_RECORD "name: api, ttl: 5, alias: [], records: [" US ".test], failover_routing_policy: [{type: PRIMARY}]"
 /* A module has the record, and gets the ID as a variable. */
-#define TF_PLAN(values, references, expressions)                                                   \
-    "planned_values: {root_module: {resources: ["                                                  \
-    TF_CHECK("aws_route53_health_check.c[0]", TF_FAST) ", "                                        \
-    TF_CHECK("aws_route53_health_check.c[1]", "type: TCP") "], child_modules: [{resources: ["      \
-    "{address: 'module.m[\"a.b\"].aws_route53_record.r', type: aws_route53_record, name: r, "      \
-    "values: {" values "}}]}]}}\n"                                                                 \
-    "configuration: {root_module: {module_calls: {m: {expressions: {id: {references: ["            \
-    references "]}}, module: {resources: [{address: aws_route53_record.r, expressions: {"          \
-    "health_check_id: {references: [var.id]}, " expressions "}}]}}}}}"
-// clang-format on
-#define TF_FIRST                                                                                   \
-    "'aws_route53_health_check.c[0].id', 'aws_route53_health_check.c[0]', "                        \
-    "aws_route53_health_check.c"
+#define TF_PLAN(references) \
+    "planned_values: {root_module: {resources: [" TF_CHECK("0", EU) ", " TF_CHECK("1", US) "], child_modules: [{resources: [" \
+    "{address: 'module.m[1].aws_route53_record.r', type: aws_route53_record, values: {" TF_RECORD "}}]}]}}\n" \
+    "configuration: {root_module: {module_calls: {m: {expressions: {id: {references: [" references "]}}, module: {" \
+    "resources: [{address: aws_route53_record.r, expressions: {health_check_id: {references: [var.id]}}}]}}}}}"
+#define TF_ASKS(region) "5s 30s 3 (primary " US " (tcp " region " " region ".test))"
 
 static void terraform_joins_by_id_or_by_reference(void **state)
 {
     (void)state;
     static const struct row rows[] = {
-        {TF_PLAN(TF_PRIMARY, TF_FIRST, ""), NULL, FAST_SETTINGS, {"!c[1]"}},
-        {TF_PLAN(TF_PRIMARY, "aws_route53_health_check.c", ""), NULL, NULL, {"c[0]", "c[1]"}},
-        {TF_PLAN(TF_PRIMARY, "local.id", ""), NULL, NULL, {"c[0]", "c[1]"}},
-        {TF_PLAN(TF_PRIMARY ", health_check_id: null", TF_FIRST, ""), NULL, NULL, {"policy"}},
-        {TF_PLAN("failover_routing_policy: [{}]", TF_FIRST, "ttl: {references: [a.b]}"),
-         NULL,
-         NULL,
-         {"ttl", "!policy"}},
+        {TF_PLAN("'aws_route53_health_check.c[0].id', 'aws_route53_health_check.c[0]', aws_route53_health_check.c"), .wiring = TF_ASKS(EU)},
+        {TF_PLAN("aws_route53_health_check.c, count.index"), .wiring = TF_ASKS(US)},
+        {TF_PLAN("aws_route53_health_check.c, var.which"), NULL, .named = "r.health_check_id=VALUE"},
+        {TF_PLAN("aws_route53_health_check.c, local.other, count.index"), NULL, .named = "r.health_check_id=VALUE"},
+        {TF_PLAN("local.id"), TF_ASKS(EU), .parameter = "module.m[1].aws_route53_record.r.health_check_id=aws_route53_health_check.c[0]"},
         {"terraform_version: 1.9.0\nresources:\n"
-         "- {type: aws_route53_health_check, name: c, instances: [{attributes: {id: a, regions: "
-         "[], "
-         "disabled: false, " TF_FAST "}}, {attributes: {id: b, type: TCP}}]}\n"
-         "- {type: aws_route53_record, name: r, instances: [{attributes: {health_check_id: a, ttl: "
-         "0, alias: [{evaluate_target_health: true}], failover_routing_policy: [], "
-         "latency_routing_policy: [{region: eu-west-1}]}}]}",
-         NULL,
-         "nearest /up 10s 1 60s",
-         {"!checkers="}},
+         "- {type: aws_route53_health_check, name: c, instances: [{attributes: {id: b, type: TCP, fqdn: a}},"
+         "   {attributes: {id: a, regions: [], disabled: false, type: TCP, fqdn: " US ".test}}]}\n"
+         "- {type: aws_route53_record, name: r, instances: [{attributes: {health_check_id: a, " TF_RECORD "}}]}", .wiring = TF_ASKS(US)},
+        {"planned_values: {root_module: {resources: [{address: aws_route53_record.r, type: aws_route53_record, values: {" TF_RECORD "}}]}}\n"
+         "configuration: {root_module: {resources: [{address: aws_route53_record.r, expressions: {health_check_id: {references: [module.m.o]}}}],"
+         " module_calls: {m: {expressions: {v: {references: [module.m.o]}}, module: {outputs: {o: {expression: {references: [var.v, var.v]}}}}}}}}",
+         NULL, .named = "10000"},
     };
     ASSERT_ROWS(rows);
 }
-
-static void has_routing_needs_failover_or_latency(void **state)
-{
-    (void)state;
-    static const char *const texts[] = {
-        STACK(CHECK("Probe", FAST) RECORD("Main", "SetIdentifier: a, Weight: 1")),
-        STACK(RECORD("Main", "Region: !Ref Unknown")), FIXTURES "terraform/plan.json"};
-    for (size_t i = 0; i < array_len(texts); i++) {
-        struct table_plans plans cleanup(plans_deinit);
-        read_files(texts[i], &plans);
-        assert_int_equal(plans.has_routing, i > 0);
-    }
-}
+// clang-format on
 
 static void too_many_records_fail_only_the_routing(void **state)
 {
     (void)state;
-    for (uint32_t count = ROUTES_MAX; count <= ROUTES_MAX + 1; count++) {
+    static const struct {
+        uint32_t count;
+        const char *named;
+    } cases[] = {{33, "32"}, {1001, "1000"}};
+    for (size_t i = 0; i < array_len(cases); i++) {
         struct buf text cleanup(buf_deinit) = {0};
-        buf_append_text(&text, STACK(" G:\n  Type: AWS::Route53::RecordSetGroup\n  Properties:\n"
-                                     "   RecordSets:\n"));
-        for (uint32_t i = 0; i < count; i++)
-            buf_append_text(&text, "   - {Region: a, TTL: 5, HealthCheckId: b}\n   - {TTL: 9}\n");
-        assert_row(count == ROUTES_MAX ? &(struct row){buf_text(&text), NULL, "nearest 5s", {0}}
-                                       : &(struct row){buf_text(&text), NULL, NULL, {"1000"}});
+        buf_append_text(
+            &text,
+            STACK(" G:\n  Type: AWS::Route53::RecordSetGroup\n  Properties:\n   RecordSets:\n"));
+        for (uint32_t n = 0; n < cases[i].count; n++)
+            buf_printf(&text, "   - {Name: a, SetIdentifier: s%u, Weight: 1, " TO(US) "}\n", n);
+        assert_row(&(struct row){buf_text(&text), NULL, .named = cases[i].named});
     }
-}
-
-static void references_in_a_circle_end_at_the_limit(void **state)
-{
-    (void)state;
-    assert_row(&(struct row){
-        "planned_values: {root_module: {resources: [{address: aws_route53_record.r, type: "
-        "aws_route53_record, values: {" TF_PRIMARY "}}]}}\n"
-        "configuration: {root_module: {resources: [{address: aws_route53_record.r, expressions: "
-        "{health_check_id: {references: [module.m.o]}}}], module_calls: {m: {expressions: {v: "
-        "{references: [module.m.o]}}, module: {outputs: {o: {expression: {references: [var.v, "
-        "var.v]}}}}}}}}",
-        .named = {"1000"}});
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_output_of_real_tools_is_read),
-        cmocka_unit_test(values_are_read_as_people_write_them),
-        cmocka_unit_test(only_routed_records_and_their_checks_count),
-        cmocka_unit_test(a_setting_settles_what_the_files_do_not),
-        cmocka_unit_test(what_is_not_modelled_is_named),
+        cmocka_unit_test(each_kind_of_check_is_read),
+        cmocka_unit_test(targets_are_followed_to_their_regions),
+        cmocka_unit_test(a_refusal_names_its_resource),
         cmocka_unit_test(terraform_joins_by_id_or_by_reference),
-        cmocka_unit_test(has_routing_needs_failover_or_latency),
         cmocka_unit_test(too_many_records_fail_only_the_routing),
-        cmocka_unit_test(references_in_a_circle_end_at_the_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

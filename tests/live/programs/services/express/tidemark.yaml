@@ -2,7 +2,6 @@ tables: cdk.out
 service: {exec: node app.mjs, health: /health, preset: quick}
 env: {SHOP_TABLE: Items5C12978B}
 drill:
-  jobs: 8
   setup: node seed.mjs
   requests:
     - 'POST /orders {"id": "{id}", "note": "crème brûlée"}'

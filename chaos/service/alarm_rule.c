@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#include "chaos/aws/alarms/alarm_rule.h"
+#include "chaos/service/alarm_rule.h"
 
 #include <math.h>
 #include <string.h>

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef AWS_ALARMS_ALARM_RULE_H
-#define AWS_ALARMS_ALARM_RULE_H
+#ifndef SERVICE_ALARM_RULE_H
+#define SERVICE_ALARM_RULE_H
 
 /* The state that an alarm's data points give it, by "How alarm state is evaluated when data is
  * missing" in CloudWatch's user guide. Does no I/O. */

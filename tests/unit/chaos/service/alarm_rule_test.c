@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The state of an alarm. aws/alarms_test.py has the rows of AWS's own tables. */
 
-#include "chaos/aws/alarms/alarm_rule.h"
+#include "chaos/service/alarm_rule.h"
 
 #include <math.h>
 #include <setjmp.h>

@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Tells a drill why its users stay in the failed Region, as soon as the load balancer has shown
+ * that. Under Route 53's times, the user would otherwise wait minutes for the summary. */
+
+#include <stdio.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/report/summary/causes.h"
+#include "chaos/run/run_internal.h"
+#include "conflict/base/alloc.h"
+
+#define LASTING_NS (5 * RUN_SECOND_NS)
+
+/* Returns NULL while the cause is not certain. Anything may still switch a routing control. */
+static json_t *find_cause(const struct run *run, const struct instance *instance)
+{
+    const struct service_settings *service = &run->scenario->service;
+    const struct instances_routing routing = instances_routing(run->cluster.instances);
+    const struct instance_trouble *trouble = &instance->trouble;
+    const uint8_t lost = (uint8_t)instance->region->index;
+    const uint64_t lasted_ns = trouble->last_ns - trouble->first_ns;
+    if (lasted_ns < LASTING_NS || service->policy == SERVICE_MANUAL)
+        return NULL;
+    const struct route_flaw flaw =
+        route_flaw_find(routing.zone, lost, instance->state == INSTANCE_DEAD, routing.on);
+    if (flaw.kind != ROUTE_SOUND && flaw.kind != ROUTE_FLAW_CONTROL && service->zone != NULL)
+        return causes_flaw_new(flaw, instance->region->name);
+    if (lasted_ns < service->interval_ns || trouble->failed_checks > 0 ||
+        !(routing.healthy >> lost & 1) || route_flaw_find_alarm(routing.zone, lost) != NULL)
+        return NULL;
+    return note_new(NOTE_CAUSE_HEALTH_GREEN, trouble->passed_checks, service->health,
+                    instance->region->name, service->health == NULL);
+}
+
+void early_cause_tick(struct run *run)
+{
+    if (!run->options->of_options || run->has_told_cause || run->evidence.fault_count == 0 ||
+        inject_active(run->inject) == 0)
+        return;
+    const struct instance *instance = NULL;
+    const struct scenario_phase *phase = engine_phase(&run->engine);
+    while (phase > run->scenario->phases && phase->fault_count == 0)
+        phase--;
+    if (phase->fault_count > 0 && phase->faults[0].region < run->cluster.region_count)
+        instance = instances_find(&run->cluster.regions[phase->faults[0].region]);
+    json_t *cause cleanup(json_release) = instance != NULL ? find_cause(run, instance) : NULL;
+    if (cause == NULL)
+        return;
+    run->has_told_cause = true;
+    printf(RUN_CAUSE_LINE "%s %s %s\n", json_get_text(cause, "code"), json_get_text(cause, "text"),
+           json_get_text_or(cause, "advice", ""));
+    fflush(stdout);
+}

@@ -1,0 +1,431 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+/* Turns the health checks of the files, and the health of an alias's target, into the checks of a
+ * service. A value that a resource lacks is AWS's default. */
+
+#include <strings.h>
+
+#include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
+#include "chaos/scenario/hosted_zone.h"
+#include "chaos/template/route53_wiring.h"
+#include "conflict/base/check.h"
+#include "conflict/region_id.h"
+
+enum { CHECKERS_OF_REGION = 2, CALCULATED_DEPTH_MAX = 2 };
+
+/* One check that is being made. */
+struct making {
+    struct wiring *wiring;
+    const struct route53_resource *route;
+    json_t *check, *sources;
+    const char *region; /* that its record leads to; may be NULL */
+    uint32_t depth;
+};
+
+static void put(struct making *making, const char *key, const char *text)
+{
+    if (text != NULL && json_object_set_new(making->check, key, json_string(text)) != 0)
+        wiring_refuse(making->wiring, making->route, "a text is not UTF-8");
+}
+
+/* Copies a value, which is a number if it has a unit. The user's `setting` may replace it. */
+static void copy(struct making *making, const char *key, const struct route53_resource *from,
+                 enum route53_field field, const char *setting, const char *otherwise,
+                 const char *unit)
+{
+    struct wiring *wiring = making->wiring;
+    put(making, key,
+        unit != NULL ? wiring_number(wiring, from, field, setting, otherwise, unit)
+                     : wiring_value(wiring, from, field, setting, otherwise));
+    json_object_set_new(making->sources, key,
+                        json_sprintf("%s%s", wiring_place(wiring, from, from->values[field].line),
+                                     route53_has(from, field) ? "" : ", by default"));
+}
+
+/* Finds what a reference or a parameter names: by its ID, by a name of its own, or by its name in
+ * the files. One in `region` comes first. */
+static const struct route53_resource *find(const struct wiring *wiring, enum route53_kind kind,
+                                           const char *text, uint16_t region)
+{
+    const struct route53_resource *found = NULL;
+    route53_each(each, wiring->plans) {
+        const char *own = each->values[ROUTE53_ALARM_NAME].text;
+        if (each->kind == kind && each->absent == NULL &&
+            ((each->id != NULL && strcmp(each->id, text) == 0) || strcmp(each->name, text) == 0 ||
+             (own != NULL && strcmp(own, text) == 0)) &&
+            (found == NULL || (each->region == region && found->region != region)))
+            found = each;
+    }
+    return found;
+}
+
+/* ---- Endpoints ---- */
+
+/* Returns the path without the stage of API Gateway that it begins with. NULL: it has none. */
+static const char *skip_stage(const struct wiring *wiring, const char *path)
+{
+    const struct bytes first = bytes_make(path + 1, strcspn(path + 1, "/?"));
+    route53_each(stage, wiring->plans)
+        for (enum route53_field field = ROUTE53_STAGE_NAME; field <= ROUTE53_STAGE_TITLE; field++)
+            if (stage->values[field].text != NULL && bytes_is(first, stage->values[field].text))
+                return path + 1 + first.len;
+    return NULL;
+}
+
+static bool knows_stages(const struct wiring *wiring)
+{
+    bool has_stage = false;
+    route53_each(stage, wiring->plans) {
+        if (stage->values[ROUTE53_STAGE_NAME].doubt != NULL)
+            return false;
+        has_stage |= stage->values[ROUTE53_STAGE_NAME].text != NULL;
+    }
+    return has_stage;
+}
+
+static void put_path(struct making *making, const char *host)
+{
+    struct wiring *wiring = making->wiring;
+    copy(making, "path", making->route, ROUTE53_PATH, "health", "/", NULL);
+    const char *path = json_get_text_or(making->check, "path", "/");
+    path = wiring_text(wiring, "%s%s", *path == '/' ? "" : "/", path);
+    const char *rest = strstr(host, ".execute-api.") != NULL ? skip_stage(wiring, path) : NULL;
+    if (rest != NULL)
+        path = wiring_text(wiring, "%s%s", *rest == '/' ? "" : "/", rest);
+    else if (strstr(host, ROUTE53_REST_API ROUTE53_STAND_IN) != NULL && knows_stages(wiring) &&
+             json_object_get(wiring->given, "health") == NULL)
+        put(making, "type", "forbidden");
+    put(making, "path", path);
+}
+
+/* A host without a Region may be the target of a latency record, or of the check's own record. */
+static const char *find_region(struct making *making, struct wiring_target target)
+{
+    struct wiring *wiring = making->wiring;
+    route53_each(record, wiring->plans) {
+        const char *latency = record->values[ROUTE53_LATENCY].text;
+        if (target.region == REGION_ID_NONE && latency != NULL && wiring_answer(record) != NULL &&
+            strcmp(wiring_follow(wiring, record, wiring_answer(record)).host, target.host) == 0)
+            target.region = region_id_find(bytes_text(latency));
+    }
+    return wiring_region(wiring, making->route, target.region, target.host);
+}
+
+static void make_endpoint(struct making *making, const char *type)
+{
+    struct wiring *wiring = making->wiring;
+    const struct route53_resource *route = making->route;
+    const char *name = wiring_value(wiring, route, ROUTE53_HOST, NULL, NULL);
+    const char *host = wiring_value(wiring, route, ROUTE53_ADDRESS, NULL, name);
+    const size_t regions = json_array_size(route->values[ROUTE53_CHECKERS].list);
+    put(making, "type", strcmp(type, "TCP") == 0 ? "tcp" : "http");
+    if (host == NULL) {
+        wiring_refuse(wiring, route, "it has no host to ask");
+    } else {
+        const struct wiring_target target = wiring_follow(wiring, route, host);
+        if (target.routed == NULL || !wiring_is_named(target.routed, wiring->name))
+            put(making, "region", find_region(making, target));
+    }
+    if (name != NULL && strstr(name, ROUTE53_STAND_IN) == NULL)
+        put(making, "host", wiring_host(wiring, name));
+    if (strcmp(type, "TCP") != 0)
+        put_path(making, wiring_host(wiring, name != NULL ? name : ""));
+    if (strstr(type, "_STR_MATCH") != NULL)
+        copy(making, "search", route, ROUTE53_SEARCH, NULL, NULL, NULL);
+    copy(making, "interval", route, ROUTE53_INTERVAL, "interval", "30", "s");
+    copy(making, "threshold", route, ROUTE53_THRESHOLD, "threshold", "3", "");
+    if (regions > 0)
+        put(making, "checkers", wiring_text(wiring, "%zu", CHECKERS_OF_REGION * regions));
+}
+
+/* ---- Alarms and routing controls ---- */
+
+static void copy_alarm(struct making *making, const struct route53_resource *alarm)
+{
+    struct wiring *wiring = making->wiring;
+    const char *space = wiring_value(wiring, alarm, ROUTE53_NAMESPACE, NULL, NULL);
+    const char *periods = wiring_number(wiring, alarm, ROUTE53_PERIODS, NULL, "1", "");
+    const char *needed = wiring_number(wiring, alarm, ROUTE53_DATAPOINTS, NULL, "0", "");
+    const char *period = wiring_number(wiring, alarm, ROUTE53_PERIOD, NULL, "60", "");
+    if (wiring->error.len > 0)
+        return;
+    if (space == NULL || strtod(period, NULL) < 60 ||
+        (strcmp(needed, "0") != 0 && strcmp(needed, periods) != 0)) {
+        wiring_refuse(wiring, alarm,
+                      "Route 53 cannot check an alarm with metric math, with a period below a "
+                      "minute, or with fewer datapoints than periods");
+        return;
+    }
+    put(making, "namespace", space);
+    copy(making, "metric", alarm, ROUTE53_METRIC, NULL, NULL, NULL);
+    copy(making, "statistic", alarm, ROUTE53_STATISTIC, NULL,
+         wiring_value(wiring, alarm, ROUTE53_PERCENTILE, NULL, NULL), NULL);
+    copy(making, "comparison", alarm, ROUTE53_COMPARISON, NULL, NULL, NULL);
+    copy(making, "limit", alarm, ROUTE53_LIMIT, NULL, NULL, "");
+    copy(making, "period", alarm, ROUTE53_PERIOD, NULL, NULL, "s");
+    put(making, "periods", periods);
+    copy(making, "missing", alarm, ROUTE53_MISSING, NULL,
+         strcmp(space, "AWS/DynamoDB") == 0 ? "ignore" : "missing", NULL);
+    const struct route_alarm named = {space,
+                                      .metric = json_get_text_or(making->check, "metric", "")};
+    if (route_metric_find(&named) == NULL &&
+        wiring_value(wiring, alarm, ROUTE53_DIMENSIONS, NULL, NULL) != NULL)
+        json_object_set(making->check, "dimensions", alarm->values[ROUTE53_DIMENSIONS].list);
+    json_each(pair, json_object_get(making->check, "dimensions"))
+        if (strstr(json_string_value(pair), ROUTE53_STAND_IN) != NULL)
+            wiring_refuse(wiring, alarm, "only a deployment knows one of its dimensions");
+}
+
+static void make_alarm(struct making *making)
+{
+    struct wiring *wiring = making->wiring;
+    const char *name = wiring_value(wiring, making->route, ROUTE53_ALARM, NULL, "");
+    const char *place = wiring_value(wiring, making->route, ROUTE53_ALARM_REGION, NULL, "");
+    const uint16_t region = region_id_find(bytes_text(place));
+    const struct route53_resource *alarm = find(wiring, ROUTE53_METRIC_ALARM, name, region);
+    put(making, "type", "alarm");
+    if (region == REGION_ID_NONE)
+        wiring_refuse(wiring, making->route, "the Region of its alarm is none of AWS's");
+    put(making, "region", wiring_region(wiring, making->route, region, place));
+    copy(making, "without_data", making->route, ROUTE53_WITHOUT_DATA, NULL, NULL, NULL);
+    if (alarm != NULL)
+        copy_alarm(making, alarm);
+    else
+        wiring_refuse(wiring, making->route,
+                      "its alarm %.200s is not in the files: add its file to --tables", name);
+}
+
+/* A control belongs to the Region of the first record that uses it. */
+static void make_control(struct making *making)
+{
+    struct wiring *wiring = making->wiring;
+    const char *arn = wiring_value(wiring, making->route, ROUTE53_CONTROL, NULL, "");
+    const struct route53_resource *control = find(wiring, ROUTE53_ROUTING_CONTROL, arn, 0);
+    const char *slash = strrchr(arn, '/'), *name = slash != NULL ? slash + 1 : arn;
+    if (control != NULL)
+        name = wiring_value(wiring, control, ROUTE53_CONTROL_NAME, NULL, control->name);
+    put(making, "type", "control");
+    put(making, "control", name);
+    put(making, "arn", strncmp(arn, "arn:", 4) == 0 ? arn : NULL);
+    put(making, "region", making->region);
+    put(making, "reversed", json_object_get(making->check, "inverted") != NULL ? "true" : NULL);
+    json_each(other, wiring->checks) {
+        if (!json_has_text(other, "control", name))
+            continue;
+        json_object_del(making->check, "reversed");
+        put(making, "reversed", json_get_text(other, "reversed"));
+        put(making, "region", json_get_text(other, "region"));
+    }
+}
+
+/* ---- Checks ---- */
+
+static void add_named(struct making outer, const char *text, json_t *ids);
+
+static void make_calculated(struct making *making)
+{
+    const struct route53_resource *route = making->route;
+    const char *first = wiring_value(making->wiring, route, ROUTE53_CHILDREN, NULL, NULL);
+    json_t *ids = json_array();
+    put(making, "type", "calculated");
+    json_object_set_new(making->check, "children", ids);
+    copy(making, "healthy_children", route, ROUTE53_QUORUM, NULL, "0", "");
+    if (first != NULL && route->values[ROUTE53_CHILDREN].list == NULL)
+        add_named(*making, first, ids);
+    json_each(child, route->values[ROUTE53_CHILDREN].list)
+        add_named(*making, json_string_value(child), ids);
+}
+
+/* False: the wiring has that check already, and there is nothing to make. */
+static bool begin(struct making *making, const char *id, json_t *ids)
+{
+    json_array_append_new(ids, json_string(id));
+    if (json_object_get(making->wiring->sources, id) != NULL)
+        return false;
+    making->check = json_object();
+    making->sources = json_object();
+    json_object_set_new_nocheck(making->wiring->sources, id, json_incref(making->sources));
+    put(making, "id", id);
+    return true;
+}
+
+static void end(struct making *making)
+{
+    json_t *alone = json_copy(making->check);
+    json_object_del(alone, "children");
+    if (making->wiring->error.len == 0)
+        wiring_try(making->wiring, making->route,
+                   json_pack("{s:[O], s:[{s:s, s:i, s:s}]}", "checks", alone, "records", "id",
+                             "any", "weight", 1, "region",
+                             region_id_name((uint16_t)__builtin_ctzll(
+                                 making->wiring->plans->routes.regions))));
+    json_decref(alone);
+    json_decref(making->sources);
+    json_array_append_new(making->wiring->checks, making->check);
+}
+
+/* Adds the check that the text names. outer.route refers to it. */
+static void add_named(struct making outer, const char *text, json_t *ids)
+{
+    static const char *const endpoints[] = {"HTTP", "HTTPS", "HTTP_STR_MATCH", "HTTPS_STR_MATCH",
+                                            "TCP"};
+    struct wiring *wiring = outer.wiring;
+    const struct route53_resource *route =
+        find(wiring, ROUTE53_HEALTH_CHECK, text, outer.route->region);
+    struct making making = {wiring, route, .region = outer.region, .depth = outer.depth + 1};
+    if (route == NULL) {
+        wiring_refuse(wiring, outer.route,
+                      "its health check is not in the files: add that check's file to --tables, "
+                      "and if a parameter has the check's ID, give the check's name as its value");
+        return;
+    }
+    if (!begin(&making, wiring_id(wiring, route), ids))
+        return;
+    const char *type = wiring_value(wiring, route, ROUTE53_TYPE, NULL, "");
+    bool is_endpoint = false;
+    for (size_t i = 0; i < array_len(endpoints); i++)
+        is_endpoint |= strcmp(type, endpoints[i]) == 0;
+    if (route->doubt != NULL)
+        wiring_refuse(wiring, route, "%s", route->doubt);
+    put(&making, "inverted", wiring_is_true(wiring, route, ROUTE53_INVERTED) ? "true" : NULL);
+    put(&making, "disabled", wiring_is_true(wiring, route, ROUTE53_DISABLED) ? "true" : NULL);
+    if (is_endpoint)
+        make_endpoint(&making, type);
+    else if (strcmp(type, "CLOUDWATCH_METRIC") == 0)
+        make_alarm(&making);
+    else if (strcmp(type, "RECOVERY_CONTROL") == 0)
+        make_control(&making);
+    else if (strcmp(type, "CALCULATED") == 0 && making.depth < CALCULATED_DEPTH_MAX)
+        make_calculated(&making);
+    else
+        wiring_refuse(wiring, route, "Route 53 has no check of the type '%.64s'%s", type,
+                      making.depth > 1 ? " within a calculated one" : "");
+    end(&making);
+}
+
+void wiring_add_check(struct wiring *wiring, const struct route53_resource *record,
+                      const char *region, json_t *ids)
+{
+    const char *text = wiring_value(wiring, record, ROUTE53_CHECK, NULL, NULL);
+    if (text != NULL)
+        add_named((struct making){wiring, record, .region = region}, text, ids);
+}
+
+/* ---- The health of a target ---- */
+
+/* Returns the Region's only target group, or else the one that the load balancer forwards to. */
+static const struct route53_resource *find_group(struct wiring *wiring, const char *host,
+                                                 uint16_t region)
+{
+    const struct route53_resource *only = NULL;
+    uint32_t count = 0;
+    route53_each(each, wiring->plans) {
+        const char *balancer = each->values[ROUTE53_BALANCER].text;
+        const char *group = each->values[ROUTE53_FORWARDS].text;
+        if (balancer != NULL && group != NULL && strcasecmp(balancer, host) == 0)
+            return find(wiring, ROUTE53_TARGET_GROUP, group, region);
+        if (each->kind == ROUTE53_TARGET_GROUP && each->region == region && each->absent == NULL)
+            only = count++ == 0 ? each : NULL;
+    }
+    return only;
+}
+
+static void make_gateway(struct making *making)
+{
+    put(making, "type", "gateway");
+    put(making, "interval", "30s");
+    put(making, "threshold", "3");
+}
+
+/* A record takes the place of a group that the files lack, and so gives AWS's defaults. */
+static void make_group(struct making *making)
+{
+    struct wiring *wiring = making->wiring;
+    const struct route53_resource *group = making->route;
+    const char *protocol = wiring_value(wiring, group, ROUTE53_GROUP_PROTOCOL, NULL, "HTTP");
+    const bool asks = strncmp(protocol, "HTTP", 4) == 0 || route53_has(group, ROUTE53_GROUP_PATH);
+    if (strcmp(wiring_value(wiring, group, ROUTE53_GROUP_TYPE, NULL, ""), "lambda") == 0 &&
+        !wiring_is_true(wiring, group, ROUTE53_GROUP_ENABLED)) {
+        make_gateway(making);
+        return;
+    }
+    put(making, "type", asks ? "http" : "tcp");
+    if (asks)
+        copy(making, "path", group, ROUTE53_GROUP_PATH, "health", "/", NULL);
+    copy(making, "statuses", group, ROUTE53_GROUP_STATUSES, NULL, "200", NULL);
+    copy(making, "interval", group, ROUTE53_GROUP_INTERVAL, "interval", "30", "s");
+    copy(making, "timeout", group, ROUTE53_GROUP_TIMEOUT, "timeout", "5", "s");
+    copy(making, "threshold", group, ROUTE53_GROUP_FAILURES, "threshold", "2", "");
+    copy(making, "healthy_threshold", group, ROUTE53_GROUP_PASSES, "threshold", "5", "");
+    put(making, "checkers", "1");
+}
+
+void wiring_add_target_check(struct wiring *wiring, const struct route53_resource *record,
+                             const char *host, const char *region, json_t *ids)
+{
+    const bool is_gateway = strstr(host, ".execute-api.") != NULL;
+    const bool is_balancer = strstr(host, ".elb.") != NULL;
+    const struct route53_resource *group =
+        is_balancer ? find_group(wiring, host, region_id_find(bytes_text(region))) : NULL;
+    struct making making = {wiring, group != NULL ? group : record, .region = region};
+    if (group == NULL && json_array_size(ids) > 0)
+        return;
+    if (!is_gateway && group == NULL &&
+        (!is_balancer || json_object_get(wiring->given, "health") == NULL)) {
+        wiring_refuse(wiring, record,
+                      is_balancer
+                          ? "the files do not tell the target group of its load balancer: "
+                            "add that group's file to --tables, or give its path with --health"
+                          : "Tidemark does not know the health of its target");
+        return;
+    }
+    const char *id = wiring_id(wiring, making.route);
+    if (!begin(&making, group != NULL ? id : wiring_text(wiring, "the target of %s", id), ids))
+        return;
+    put(&making, "region", region);
+    (is_gateway ? make_gateway : make_group)(&making);
+    end(&making);
+}
+
+/* ---- The service's own settings ---- */
+
+static const struct {
+    const char *of_service, *of_check;
+    bool is_shown; /* the first check's value becomes the service's */
+} shared[] = {{"health", "path", true},         {"interval", "interval", true},
+              {"threshold", "threshold", true}, {"threshold", "healthy_threshold", false},
+              {"timeout", "timeout", false},    {"checkers", "checkers", false}};
+
+static const json_t *find_first_endpoint(const struct wiring *wiring)
+{
+    json_each(check, wiring->checks)
+        if (json_has_text(check, "type", "http") || json_has_text(check, "type", "tcp"))
+            return check;
+    return NULL;
+}
+
+void wiring_settle_checks(struct wiring *wiring, json_t *service)
+{
+    const json_t *first = find_first_endpoint(wiring);
+    const json_t *sources = json_object_get(wiring->sources, json_get_text_or(first, "id", ""));
+    for (size_t i = 0; i < array_len(shared); i++) {
+        const char *key = shared[i].of_service, *given = json_get_text(wiring->given, key);
+        if (given == NULL && shared[i].is_shown)
+            json_object_set(service, key, json_object_get(first, shared[i].of_check));
+        const char *value = given != NULL ? given : json_get_text(service, key);
+        if (shared[i].is_shown && first != NULL && value != NULL)
+            buf_printf(wiring->report, WIRING_PREFIX "%s=%s from %s\n", key, value,
+                       given != NULL ? "your setting"
+                                     : json_get_text_or(sources, shared[i].of_check, "the files"));
+        json_each(check, wiring->checks) {
+            if (given != NULL && strcmp(key, "health") == 0 && json_has_text(check, "type", "tcp"))
+                json_object_set_new(check, "type", json_string("http"));
+            if (given != NULL || (shared[i].is_shown && value != NULL &&
+                                  json_has_text(check, shared[i].of_check, value)))
+                json_object_del(check, shared[i].of_check);
+        }
+    }
+    if (first == NULL && json_object_get(wiring->given, "health") != NULL)
+        buf_append_text(wiring->report, WIRING_PREFIX "no record has a check of an endpoint, so "
+                                                      "nothing requests the path of --health\n");
+}

@@ -1,0 +1,239 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A drill plays the user's own records and checks, right or wrong, and the user's runbook."""
+
+import json
+import re
+import shlex
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import PASS, SLOW
+from lib.records import EVACUATE, plain_template
+from lib.sandbox import Workplace, guarded
+from lib.stacks import SERVICE, TABLES, Stacks
+
+STACKS = Path(ROOT, "tests/fixtures/tables/routing/stacks")
+FAST = "interval=300ms,checkers=1,threshold=2,ttl=200ms"
+
+
+def miswire_template(template, mistake):
+    resources = template["Resources"]
+    if mistake == "one_region":
+        del resources["Europeapi"]
+    elif mistake == "same_check":
+        resources["Europeapi"]["Properties"]["HealthCheckId"] = resources["Usaapi"]["Properties"]["HealthCheckId"]
+    elif mistake == "wrong_target":
+        resources["Usaapicheck"] = resources["Europeapicheck"]
+    return template
+
+
+def miswire_plan(plan, mistake):
+    """Gives a value where the real plan has none, as if its check had been applied before."""
+    found = {each["address"]: (module["resources"], each)
+             for module in plan["planned_values"]["root_module"]["child_modules"] for each in module["resources"]}
+    siblings, secondary = found["module.europe.aws_route53_record.api"]
+    check = found["module.usa.aws_route53_health_check.api"][1]["values"]
+    if mistake == "one_region":
+        siblings.remove(secondary)
+    elif mistake == "same_check":
+        primary = found["module.usa.aws_route53_record.api"][1]
+        check["id"] = primary["values"]["health_check_id"] = secondary["values"]["health_check_id"] = "c0ffee"
+    elif mistake == "wrong_target":
+        check["fqdn"] = f"a.execute-api.{EUROPE}.amazonaws.com"
+    return plan
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-records-")))
+
+    def save(self, name, content):
+        (self.folder / name).write_text(json.dumps(content))
+        return name
+
+    def drill(self, name, *options, outage="crash", length="3s"):
+        """Returns the process, with its summary and with the report of its run."""
+        done = subprocess.run(
+            [TIDEMARK, "drill", "--outages", outage, "--before", "300ms", "--after", "1s", "--json", "--out", name,
+             *(["--for", length] if length else []), "--tables", TABLES, "--service", SERVICE, "--instant",
+             "--request", "POST /add/{id}/a", *options],
+            cwd=self.folder, text=True, capture_output=True, timeout=10 * DEADLINE, check=False)
+        self.assertIn(done.returncode, (PASS, SLOW), done.stdout + done.stderr)
+        done.summary, done.report = json.loads(done.stdout), notes.of_run(self.folder / name / outage)
+        return done
+
+
+class Miswired(Case):
+    def write(self, form, label, mistake):
+        name = f"{form}-{label}-{mistake}"
+        if form == "template":
+            return self.save(f"{name}.json", miswire_template(plain_template(label), mistake))
+        if form == "terraform":
+            return self.save(f"{name}.json", miswire_plan(json.loads((STACKS / "terraform/plan.json").read_text()), mistake))
+        shutil.copytree(STACKS / "cdk.out", self.folder / name)
+        self.save(f"{name}/Dns.template.json",
+                  miswire_template(json.loads((STACKS / "cdk.out/Dns.template.json").read_text()), mistake))
+        return name
+
+    def play(self, form, label, mistake):
+        files = self.write(form, label, mistake)
+        runbook = ["--runbook-failover", f"{sys.executable} -S evacuate.py"] * (label == "control" and not mistake)
+        done = self.drill(f"out-{files}", "--tables", files, "--routing", f"{FAST},name={label}.example.com", *runbook,
+                          length="2500ms" if mistake else "4s")
+        self.assertEqual(done.returncode, SLOW if mistake else PASS, f"{files}\n{done.stdout}")
+        if mistake:
+            cause = notes.one(done.report, f"cause_route_{mistake}", region=USA)
+            self.assertRegex(cause["record"], "(?i)europe" if mistake == "same_check" else "(?i)usa")
+
+    def check(self, form):
+        (self.folder / "evacuate.py").write_text(EVACUATE)
+        cases = [("api", "one_region"), ("api", "same_check"), ("api", "wrong_target"), ("control", "control"),
+                 ("api", ""), ("control", "")]
+        with ThreadPoolExecutor(3) as pool:
+            list(pool.map(lambda case: self.play(form, *case), cases))
+
+    def test_templates(self):
+        self.check("template")
+
+    def test_the_cdk(self):
+        self.check("cdk")
+
+    def test_terraform(self):
+        self.check("terraform")
+
+
+class Checks(Case):
+    def test_the_primary_records_region_fails_and_a_long_rto_adds_no_time(self):
+        files = self.save("t.json", plain_template("api", EUROPE, USA))
+        done = self.drill("out", "--tables", files, "--routing", FAST, "--rto", "15m", length=None)
+        self.assertEqual([done.returncode, *(done.summary["settings"][key] for key in ("lose", "routing", "for"))],
+                         [PASS, EUROPE, "template", "20s"])
+        self.assertGreater(done.summary["rows"][0]["figures"]["failed_operations"], 0)
+
+    def test_a_green_check_is_told_before_the_run_ends(self):
+        files = self.save("t.json", plain_template("api", ResourcePath="/status/200"))
+        done = self.drill("out", "--tables", files, "--routing", FAST, outage="errors", length="7s")
+        advice = notes.one(done.report, "cause_health_green")["advice"]
+        self.assertRegex(done.stderr, rf"0 of 1 done\] errors: .*{re.escape(advice)}")
+
+
+class Metrics(Case):
+    def test_an_alarm_on_5xx_moves_users_and_one_without_data_sends_them_back(self):
+        def play(missing):
+            check = {"id": "alarm", "type": "alarm", "region": USA, "namespace": "AWS/ApiGateway", "metric": "5XXError",
+                     "limit": 1, "period": "500ms", "missing": missing}
+            records = [{"id": "a", "failover": "primary", "region": USA, "checks": ["alarm"]},
+                       {"id": "b", "failover": "secondary", "region": EUROPE}]
+            file = self.save(f"{missing}.json", {"service": {"exec": SERVICE, "ttl": "200ms", "records": records,
+                                                             "checks": [check]}})
+            return self.drill(missing, "--cluster", file, "--rto", "3s", outage="errors", length="6s")
+        with ThreadPoolExecutor() as pool:
+            kept, relapsed = pool.map(play, ("breaching", "notBreaching"))
+        self.assertEqual(kept.returncode, PASS)
+        notes.one(relapsed.report, "cause_alarm_relapse", check="alarm")
+
+    def test_a_check_has_its_own_host_and_search_string(self):
+        template = plain_template("api", Type="HTTP_STR_MATCH", ResourcePath="/headers", SearchString=f"{EUROPE}.test")
+        with Stacks("--tables", str(self.folder / self.save("t.json", template)), "--routing",
+                    "template,interval=1s,checkers=1,threshold=1,ttl=0s") as cluster:
+            cluster.wait_for(USA, health="unhealthy")
+            cluster.wait_for(EUROPE, health="healthy", users_percent=100)
+
+    def test_a_check_reads_the_services_own_metric(self):
+        check = {"id": "own", "type": "alarm", "region": USA, "namespace": "Shop", "metric": "Failures",
+                 "dimensions": ["Part=cart"], "limit": 2, "period": "200ms"}
+        records = [{"id": "a", "failover": "primary", "region": USA, "checks": ["own"]},
+                   {"id": "b", "failover": "secondary", "region": EUROPE}]
+        file = self.save("c.json", {"service": {"exec": SERVICE, "records": records, "checks": [check]}})
+        with Stacks("--config", str(self.folder / file)) as cluster:
+            self.assertEqual(cluster.copy(USA)["health"], "healthy")
+            now = time.time()
+            data = [{"MetricName": "Failures", "Dimensions": [{"Name": "Part", "Value": "cart"}], "Value": 3,
+                     "Timestamp": now - age} for age in (0, 60)]
+            status = cluster.client(USA).http("POST", "/", json.dumps({"Namespace": "Shop", "MetricData": data}), {
+                "X-Amz-Target": "GraniteServiceVersion20100801.PutMetricData",
+                "Content-Type": "application/x-amz-json-1.0"})[0]
+            self.assertEqual(status, 200)
+            cluster.wait_for(USA, health="unhealthy")
+
+
+# Its arguments are the state to set, the Region of its STS, and those of the endpoints of ARC that it tries.
+RUNBOOK = """
+import os, sys, boto3, botocore.config, botocore.exceptions
+state, sts, *endpoints = sys.argv[1:]
+once = botocore.config.Config(retries={"max_attempts": 0})
+boto3.client("sts", sts, endpoint_url=f"https://sts.{sts}.amazonaws.com".replace("global.", ""),
+             config=once).get_caller_identity()
+for region in endpoints:
+    arc = boto3.client("route53-recovery-cluster", region, config=once,
+                       endpoint_url=f"https://a1b2.route53-recovery-cluster.{region}.amazonaws.com/v1")
+    try:
+        arc.update_routing_control_state(RoutingControlArn="arn:a/routingcontrol/" + os.environ["TIDEMARK_FAILED_REGION"],
+                                         RoutingControlState=state)
+        break
+    except botocore.exceptions.BotoCoreError as error:
+        print(error)
+else:
+    sys.exit("no endpoint has answered")
+"""
+
+
+class Runbook(unittest.TestCase):
+    def setUp(self):
+        self.place = Workplace(self)
+        self.service = f"{sys.executable} -S {self.place.add(Path(ROOT, 'tests/live/programs/stacks_service.py'))}"
+        self.place.add(TABLES)
+        (self.place.folder / "runbook.py").write_text(RUNBOOK)
+
+    def drill(self, name, runbook, outages="crash"):
+        settings = {"tables": "tables.yaml", "sandbox": True,
+                    "service": {"exec": self.service, "preset": "quick", "policy": "manual", "ttl": "200ms",
+                                "checkers": 1},
+                    "drill": {"requests": ["POST /add/{id}/a"], "before": "300ms", "outages": outages, **runbook}}
+        (self.place.folder / f"{name}.yaml").write_text(json.dumps(settings))
+        return self.place.run("drill", "--cluster", f"{name}.yaml", "--out", name, "--instant")
+
+    def command(self, *words):
+        return shlex.join(guarded(sys.executable, "runbook.py", *words))
+
+    def test_one_that_tries_arcs_endpoints_in_turn_passes(self):
+        code, output = self.drill("good", {"rto": "18s", "runbook": {
+            "failover": self.command("Off", EUROPE, USA, "us-west-2"), "failback": self.command("On", USA, USA),
+            "delay": "2s"}, "after": "9s"})
+        self.assertEqual(code, PASS, output)
+        summary = json.loads((self.place.folder / "good/outages.json").read_text())
+        self.assertGreater(summary["rows"][0]["figures"]["failover"], 2)
+        self.assertEqual(summary["settings"]["runbook_delay"], "2s")
+        self.assertEqual(len(notes.every(notes.of_run(self.place.folder / "good/crash"), "step_ended")), 2)
+
+    def test_one_that_needs_the_dead_region_or_hangs_fails_with_its_output(self):
+        cases = {"sts": (self.command("Off", USA, EUROPE), f"sts.{USA}.amazonaws.com"),
+                 "global": (self.command("Off", "global", EUROPE), "sts.amazonaws.com"),
+                 "arc": (self.command("Off", EUROPE, USA), "no endpoint has answered"),
+                 "hangs": ("echo waiting for $TIDEMARK_SURVIVING_REGION; sleep 99", f"waiting for {EUROPE}")}
+
+        def play(name):
+            runbook = {"failover": cases[name][0], "timeout": "1s" if name == "hangs" else "1m"}
+            return self.drill(name, {"for": "8s", "after": "1s", "runbook": runbook})
+        with ThreadPoolExecutor(2) as pool:
+            for name, (code, output) in zip(cases, pool.map(play, cases), strict=True):
+                self.assertEqual(code, SLOW, output)
+                self.assertIn(cases[name][1], output)
+
+    def test_isolated_has_no_runbook(self):
+        code, output = self.drill("out", {"for": "1s", "after": "1s", "runbook": {"failover": "false"}},
+                                  outages="isolated")
+        self.assertEqual(code, PASS, output)
+
+
+if __name__ == "__main__":
+    main()

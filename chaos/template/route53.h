@@ -89,6 +89,7 @@ enum route53_kind {
     X(FORWARDS, LISTENER, "DefaultActions.TargetGroupArn", "default_action.target_group_arn")      \
     X(STAGE_NAME, STAGE, "StageName", "stage_name")                                                \
     X(STAGE_TITLE, STAGE, "StageName", "name")                                                     \
+    X(STAGE_API, STAGE, "RestApiId", "rest_api_id")                                                \
     X(ORIGIN_GROUP, DISTRIBUTION, "DistributionConfig.OriginGroups.Items.Id",                      \
       "origin_group.origin_id")
 

@@ -72,15 +72,18 @@ static const char *skip_stage(const struct wiring *wiring, const char *path)
     return NULL;
 }
 
-static bool knows_stages(const struct wiring *wiring)
+/* Whether the host is that of a REST API, and the files tell all stages. */
+static bool needs_stage(const struct wiring *wiring, const char *host)
 {
-    bool has_stage = false;
+    bool has_stage = false, is_rest = strstr(host, ROUTE53_REST_API ROUTE53_STAND_IN) != NULL;
     route53_each(stage, wiring->plans) {
+        const char *api = stage->values[ROUTE53_STAGE_API].text, *rest = host;
         if (stage->values[ROUTE53_STAGE_NAME].doubt != NULL)
             return false;
         has_stage |= stage->values[ROUTE53_STAGE_NAME].text != NULL;
+        is_rest |= api != NULL && text_skip_prefix(&rest, api) && *rest == '.';
     }
-    return has_stage;
+    return has_stage && is_rest;
 }
 
 static void put_path(struct making *making, const char *host)
@@ -92,8 +95,7 @@ static void put_path(struct making *making, const char *host)
     const char *rest = strstr(host, ".execute-api.") != NULL ? skip_stage(wiring, path) : NULL;
     if (rest != NULL)
         path = wiring_text(wiring, "%s%s", *rest == '/' ? "" : "/", rest);
-    else if (strstr(host, ROUTE53_REST_API ROUTE53_STAND_IN) != NULL && knows_stages(wiring) &&
-             json_object_get(wiring->given, "health") == NULL)
+    else if (needs_stage(wiring, host) && json_object_get(wiring->given, "health") == NULL)
         put(making, "type", "forbidden");
     put(making, "path", path);
 }

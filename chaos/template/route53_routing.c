@@ -51,7 +51,7 @@ bool route53_routing_exists(const struct table_plans *plans)
     route53_each(route, plans)
         if (route53_is_routed(route) || find_unplayable(route) != NULL)
             return true;
-    return false;
+    return plans->routes.lacks_some;
 }
 
 /* ---- The users' name ---- */

@@ -121,10 +121,14 @@ static void make_up(struct tracer *tracer, const struct terraform_instance *inst
                     struct buf *to)
 {
     const struct route53_type *type = route53_find_type(instance->type);
+    const bool is_rest = strncmp(instance->type, "aws_api_gateway_", 16) == 0 &&
+                         strstr(instance->type, "domain_name") == NULL;
+    char *label cleanup(text_release) =
+        text_new("%s%s", instance->address, is_rest ? ROUTE53_REST_API : "");
     if (type != NULL && type->kind == ROUTE53_RECORD)
         buf_append_text(to, text_at(instance->values, "name"));
     else
-        route53_make_up(type, instance->address, "", find_region(tracer, instance), to);
+        route53_make_up(type, label, "", find_region(tracer, instance), to);
 }
 
 static void add_instances(struct tracer *tracer, struct place place, const char *reference)

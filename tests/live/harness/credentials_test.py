@@ -107,7 +107,7 @@ class Commands(Planted):
         for passed, settings, options in ((False, {"sandbox": False}, ()), (False, {"sandbox": True}, ()),
                                           (True, {"sandbox": False}, ("--pass-credentials",)),
                                           (True, {"sandbox": False, "pass_credentials": True}, ())):
-            self.write("tidemark.yaml", {"tables": stacks.TABLES, "service": service, "routing": "quick", **settings, "drill": {
+            self.write("tidemark.yaml", {"tables": stacks.TABLES, "service": service, **settings, "drill": {
                 "outages": "crash", "requests": ["GET /get/a"], "setup": note("setup"), "check": note("check"),
                 **dict.fromkeys(("before", "for", "after"), "100ms")}})
             self.call(TIDEMARK, "drill", "--quiet", *options, statuses=(0, 2, 3, 4))

@@ -18,7 +18,8 @@ from lib.refusals import expect_refusal
 from lib.stacks import QUICK, SERVICE, TABLES
 
 TOP = (f"tables: {TABLES}\n"
-       f"service: {{exec: {json.dumps(SERVICE)}, preset: quick, interval: 100ms, checkers: 1, threshold: 2, ttl: 200ms}}\n")
+       f"service: {{exec: {json.dumps(SERVICE)}, preset: quick, interval: 100ms, checkers: 1, threshold: 2,"
+       " ttl: 200ms}\n")
 SHORT = "--outages", "destroyed", "--before", "1s", "--for", "3s", "--after", "2s", "--out", "out"
 # Writes five items, with the service's own function.
 SEED = shlex.join([sys.executable, "-c", f"""

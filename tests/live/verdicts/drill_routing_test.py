@@ -91,8 +91,9 @@ class AsOnAws(Scaled):
 class Lengths(Drill):
     def phases(self, *options):
         done = self.drill("--outages", "crash", "--print", *options)
-        return [" ".join(filter(None, (phase.get("run_delay"), phase.get("for"), phase.get("until", {}).get("timeout"))))
-                for phase in json.loads(done.stdout)["phases"][2:]]
+        parts = [(phase.get("run_delay"), phase.get("for"), phase.get("until", {}).get("timeout"))
+                 for phase in json.loads(done.stdout)["phases"][2:]]
+        return [" ".join(filter(None, times)) for times in parts]
 
     def test_the_outage_outlasts_the_routing_and_runs_on_to_the_rto(self):
         runbook = "--runbook-failover", "a", "--runbook-failback", "b", "--runbook-delay", "30s"
@@ -104,7 +105,8 @@ class Lengths(Drill):
                                   (("--routing", "manual"), ["72s", "15s 57s"]),
                                   (("--routing", "manual", *runbook), ["30s", "72s", "30s", "15s 57s"]),
                                   (("--routing", "quick,stragglers=0.1,straggle=44s"), ["60s", "15s 45s"]),
-                                  (("--for", "99s", "--after", "40s", "--rto", "1h", *runbook), ["30s 99s", "30s 40s"])]:
+                                  (("--for", "99s", "--after", "40s", "--rto", "1h", *runbook),
+                                   ["30s 99s", "30s 40s"])]:
             self.assertEqual(self.phases(*options), expected, options)
 
     def test_a_short_outage_gets_the_length_that_it_needs(self):

@@ -78,7 +78,8 @@ class Miswired(Case):
         if form == "template":
             return self.save(f"{name}.json", miswire_template(plain_template(label), mistake))
         if form == "terraform":
-            return self.save(f"{name}.json", miswire_plan(json.loads((STACKS / "terraform/plan.json").read_text()), mistake))
+            plan = json.loads((STACKS / "terraform/plan.json").read_text())
+            return self.save(f"{name}.json", miswire_plan(plan, mistake))
         shutil.copytree(STACKS / "cdk.out", self.folder / name)
         self.save(f"{name}/Dns.template.json",
                   miswire_template(json.loads((STACKS / "cdk.out/Dns.template.json").read_text()), mistake))
@@ -177,8 +178,8 @@ for region in endpoints:
     arc = boto3.client("route53-recovery-cluster", region, config=once,
                        endpoint_url=f"https://a1b2.route53-recovery-cluster.{region}.amazonaws.com/v1")
     try:
-        arc.update_routing_control_state(RoutingControlArn="arn:a/routingcontrol/" + os.environ["TIDEMARK_FAILED_REGION"],
-                                         RoutingControlState=state)
+        arc.update_routing_control_state(
+            RoutingControlArn="arn:a/routingcontrol/" + os.environ["TIDEMARK_FAILED_REGION"], RoutingControlState=state)
         break
     except botocore.exceptions.BotoCoreError as error:
         print(error)

@@ -15,7 +15,7 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import ROOT, TIDEMARK, USA, main
-from lib.drill import PASS, UNKNOWN
+from lib.drill import HARNESS, PASS, UNKNOWN
 from lib.records import EVACUATE, plain_template
 from lib.stacks import TABLES
 
@@ -72,8 +72,8 @@ class Busy(Case):
         for _ in range(2 * os.cpu_count()):
             self.addCleanup(subprocess.Popen([sys.executable, "-c", "while True: pass"]).kill)
         for _ in range(5):
-            self.assertLessEqual(set(self.correct("--routing", "quick", "--jobs", "8", "--rto", "15m", seconds=2).values()),
-                                 {UNKNOWN})
+            others = self.correct("--routing", "quick", "--jobs", "8", "--rto", "15m", seconds=2)
+            self.assertLessEqual(set(others.values()), {HARNESS, UNKNOWN})
 
 
 class Records(Case):

@@ -161,7 +161,8 @@ class Secrets(unittest.TestCase):
         self.expect_seen(ENV | OPTIONS)
 
     def test_a_path_that_repeats_a_value_is_only_in_the_scenario(self):
-        self.save("tidemark.yaml", {"tables": "table.json", "env": ENV, "service": {"exec": app("serve"), "preset": "quick"},
+        self.save("tidemark.yaml", {"tables": "table.json", "env": ENV,
+                                    "service": {"exec": app("serve"), "preset": "quick"},
                                     "drill": {"requests": [f"POST /orders/{ENV['PLAIN']} 1"], "headers": HEADERS}})
         printed = self.tidemark([PASS], "drill", "--outages", "isolated", *SHORT, "--out", "out")
         self.assertIn("POST /orders/$PLAIN", printed)

@@ -133,6 +133,8 @@ static void the_output_of_real_tools_is_read(void **state)
         {FIXTURES "stacks/cdk.out", "30s (primary " US " (control shop-Usa " US ")) (secondary " EU " (control shop-Europe " EU "))", .given = NAME("control")},
         {FIXTURES "stacks/cdk.out", "60s /get/group 5s 2 " BOTH("", " http 200 5s 5 1"), .given = NAME("balancer")},
         {FIXTURES "stacks/terraform/plan.json", "30s /get/health 30s 3 " BOTH("http ", ""), .given = NAME("api")},
+        {FIXTURES "stacks/terraform/plan.json", "30s /get/health 30s 3 (primary " US " (forbidden " US " /up)) (secondary " EU " (http " EU "))",
+         .given = NAME("api"), .parameter = "module.usa.aws_route53_health_check.api.resource_path=/up"},
         {FIXTURES "stacks/terraform/plan.json", "30s " BOTH("alarm ", ALARM_5XX), .given = NAME("alarm")},
         {FIXTURES "stacks/terraform/plan.json", "30s (primary " US " (control shop-" US " " US ")) (secondary " EU " (control shop-" EU " " EU "))", .given = NAME("control")},
         {FIXTURES "stacks/terraform/plan.json", "60s /get/group 5s 3 " BOTH("", " http 200 2s 3 1"), .given = NAME("balancer")},

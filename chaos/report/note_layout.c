@@ -158,6 +158,8 @@ void note_layout(const json_t *notes, struct note_style style, struct buf *to)
                 first || note_has(json_array_get(lines, line_at - 1), "part", get(line, "part"));
             buf_printf(to, "%s%s%-*s", goes_on ? "" : "\n", timed ? "  " : "",
                        (int)indent - 2 * timed, get(line, "label"));
+            if (*get(line, "label") != 0 && to->at[to->len - 1] != ' ')
+                buf_append_u8(to, ' '); /* the label fills its column */
             buf_append_text(&text, get(line, "text"));
         }
         if (style.colour)

@@ -465,6 +465,11 @@ CAUSE(CAUSE_MOVED_LATE, "Users left {region} too late for your objective of {thr
 CAUSE(CAUSE_SWITCHED_LATE, "Users left {region} too late for your objective of {threshold}. Its "
       "routing control was switched off after {detection}, and DNS caches took {caches} more.",
       "Switch the control sooner, or lower the DNS TTL (now {ttl}).")
+CAUSE(CAUSE_RUNBOOK_FAILED, "The runbook has failed, so the users stayed in {region}.",
+      "Fix the runbook first.")
+CAUSE(CAUSE_RUNBOOK_IN_VAIN, "The runbook has ended without an error, but the users stayed in "
+      "{region}<: {record} follows the routing control {control}>.", "Make sure that it switches the "
+      "failed Region's control off and a standby's on, and that each record has its own Region's control.")
 CAUSE(CAUSE_ALARM_QUIET, "The health check {check} stayed healthy while requests in {region} "
       "failed or hung, so no user moved to another Region.", "Make its alarm on {metric} fire for "
       "these requests. A dead Region publishes no metrics, so treat missing data as breaching, or "
@@ -476,7 +481,7 @@ CAUSE(CAUSE_ALARM_RELAPSE, "The health check {check} became healthy again during
 CAUSE(CAUSE_ALARM_LATE, "Users left {region} too late for your objective of {threshold}. The "
       "health check {check} took {detection} to turn unhealthy<, and DNS caches took {caches} "
       "more>.", "Give its alarm fewer or shorter periods, or lower the DNS TTL (now {ttl}).")
-#define FLAW(code, ...) CAUSE(CAUSE_ROUTE_##code, "{-region}<{-record}><{-check}>" __VA_ARGS__)
+#define FLAW(code, ...) CAUSE(CAUSE_ROUTE_##code, "{-region}<{-record}><{-check}><{-why}>" __VA_ARGS__)
 FLAW(ONE_REGION, "{record} has no other record beside it that leads out of {region}, so Route 53 "
      "cannot move any user.", "Add a record of the same name for another Region. If each Region "
      "deploys the template, give each one's values with --parameters REGION:NAME=VALUE.")
@@ -495,13 +500,15 @@ FLAW(SAME_CHECK, "{record} uses {check}, like the record of {region}. So both ar
 FLAW(SHARED_NAME, "The health check {check} of {record} asks the name that it routes. So it follows "
      "the users, and cannot keep them out of {region}.",
      "Let it ask a name that always leads to its own Region.")
-FLAW(NO_STAGE, "The path of the health check {check} names no stage of its API, so API Gateway "
-     "always answers it with 403, and {record} is never healthy.",
-     "Begin the check's path with the stage, as in /prod/health.")
+FLAW(NEVER_PASSES, "The health check {check} of {record} never passes on AWS<: {why}>.",
+     "Let it request a path of your service that the internet can reach.")
+FLAW(SAME_REGION, "{record} leads to {region}, like each other record of its name, so Route 53 "
+     "cannot move any user.", "Let it lead to another Region's own endpoint.")
 FLAW(CALCULATED, "The calculated check {check} of {record} stays healthy when {region} fails, "
      "because enough of its children do.", "Raise its HealthThreshold.")
-FLAW(GATEWAY, "{record} only evaluates the health of API Gateway or Lambda itself, which stays green "
-     "while your service in {region} fails.", "Give it a health check of a path that reads your table.")
+FLAW(GATEWAY, "The health of {record} is only that of API Gateway or a load balancer, which stays "
+     "green while your service in {region} fails<: {why}>.",
+     "Give it a health check that reaches your service, at a path that reads your table.")
 FLAW(CONTROL, "The routing controls were not switched so that users could leave {region}<: {record} "
      "follows {check}>.", "Name the command that switches them, with --runbook-failover "
      "or the key `runbook`. It must switch the failed Region off, and a standby on.")

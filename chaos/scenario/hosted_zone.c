@@ -103,7 +103,7 @@ static uint32_t find_healthy_checks(const struct hosted_zone *zone, uint32_t pas
 {
     uint32_t healthy = 0;
     hosted_zone_each_check(each, zone) {
-        bool is = each->type != ROUTE_FORBIDDEN && passing & route_check_bit(zone, each);
+        bool is = each->type != ROUTE_FAILING && passing & route_check_bit(zone, each);
         if (each->type == ROUTE_CONTROL)
             is = (on >> each->region & 1) != each->reversed;
         if (each->type == ROUTE_CALCULATED)
@@ -324,7 +324,7 @@ uint64_t hosted_zone_detection_ns(const struct hosted_zone *zone)
     uint64_t longest_ns = 0;
     hosted_zone_each_check(each, zone) {
         const uint64_t ns = each->type == ROUTE_ALARM ? silence_ns(&each->alarm)
-                            : each->type < ROUTE_FORBIDDEN
+                            : each->type < ROUTE_FAILING
                                 ? each->threshold * each->interval_ns + each->timeout_ns
                                 : 0;
         longest_ns = ns > longest_ns ? ns : longest_ns;

@@ -30,8 +30,8 @@ struct route_record {
 enum route_check_type {
     ROUTE_HTTP,
     ROUTE_TCP,
-    ROUTE_GATEWAY,   /* the health of API Gateway itself, which fails only with its whole Region */
-    ROUTE_FORBIDDEN, /* API Gateway answers with 403, because the path names none of its stages */
+    ROUTE_GATEWAY, /* API Gateway or a load balancer answers it, until its whole Region dies */
+    ROUTE_FAILING, /* it never passes */
     ROUTE_ALARM,
     ROUTE_CONTROL,
     ROUTE_CALCULATED
@@ -55,6 +55,7 @@ struct route_check {
     bool inverted, disabled;
 
     const char *path, *host, *search; /* the last two may be NULL */
+    const char *why;                  /* it does not reach the service; may be NULL */
     const char *statuses;             /* that pass, such as "200,300-399" */
     uint64_t interval_ns, timeout_ns, checkers;
     uint64_t threshold, healthy_threshold; /* failures in a row, and passes in a row */
@@ -131,13 +132,16 @@ enum route_measure {
     ROUTE_ANSWERED_5XX,
     ROUTE_UNANSWERED,
     ROUTE_MILLISECONDS,
-    ROUTE_SECONDS
+    ROUTE_SECONDS,
+    ROUTE_NOTHING
 };
 
 struct route_metric {
     const char *namespace, *name;
     enum route_measure measure;
     bool sparse; /* it has no data point in place of a 0 */
+    const char
+        *foreign; /* a dimension of the other kind of API, with which it has no data; or NULL */
 };
 
 /* NULL: the alarm's metric is its Region's to measure, or nobody's. */
@@ -149,6 +153,7 @@ double route_statistic_share(const char *statistic);
 
 /* X(name). Each has the note CAUSE_ROUTE_name. */
 #define ROUTE_FLAW_MAP(X)                                                                          \
+    X(SAME_REGION)                                                                                 \
     X(ONE_REGION)                                                                                  \
     X(UNCHECKED)                                                                                   \
     X(ALIAS)                                                                                       \
@@ -157,7 +162,7 @@ double route_statistic_share(const char *statistic);
     X(WRONG_TARGET)                                                                                \
     X(SAME_CHECK)                                                                                  \
     X(SHARED_NAME)                                                                                 \
-    X(NO_STAGE)                                                                                    \
+    X(NEVER_PASSES)                                                                                \
     X(CALCULATED)                                                                                  \
     X(GATEWAY)                                                                                     \
     X(CONTROL)

@@ -27,7 +27,7 @@ static const struct choice ranks[] = {{"primary", 0}, {"secondary", 1}, {0}};
 static const struct choice types[] = {{"http", ROUTE_HTTP},
                                       {"tcp", ROUTE_TCP},
                                       {"gateway", ROUTE_GATEWAY},
-                                      {"forbidden", ROUTE_FORBIDDEN},
+                                      {"failing", ROUTE_FAILING},
                                       {"alarm", ROUTE_ALARM},
                                       {"control", ROUTE_CONTROL},
                                       {"calculated", ROUTE_CALCULATED},
@@ -69,6 +69,7 @@ static const struct field check_fields[] = {
     {"path", FIELD_TEXT, OF(check.path), .min = 1, .max = 2048, .help = "The path that it requests"},
     {"host", TEXT(check.host), .help = "Its Host header"},
     {"search", TEXT(check.search), .help = "A text that must be in the response's first 5,120 bytes"},
+    {"why", TEXT(check.why), .help = "Why a check of the type gateway or failing does not reach the service"},
     {"statuses", TEXT(check.statuses), .help = "The statuses that pass, such as 200,300-399"},
     {"interval", TIME(check.interval_ns), .help = "As for the service"},
     {"timeout", TIME(check.timeout_ns), .help = "As for the service"},
@@ -269,10 +270,12 @@ static void link_record(struct reader *reader, const struct node *node,
     for (const struct route_record *other = zone->records; other < record; other++)
         if (other->name == record->name &&
             (other->policy != record->policy ||
-             (record->policy == SERVICE_FAILOVER && other->rank == record->rank)))
+             (record->policy == SERVICE_FAILOVER && other->rank == record->rank) ||
+             (record->policy == SERVICE_NEAREST && other->latency == record->latency &&
+              !reader->lost)))
             reader_fail(reader, node,
                         "Route 53 refuses %s beside %s: a name has one routing policy, and at most "
-                        "one primary and one secondary record",
+                        "one record for each role or Region",
                         record->id, other->id);
 }
 

@@ -114,12 +114,16 @@ struct route_flaw route_flaw_find(const struct hosted_zone *zone, uint8_t lost, 
     uint8_t regions = 0;
     hosted_zone_each_record(record, zone)
         regions |= hosted_zone_regions_of(zone, record);
+    const struct route_record *last = zone->records;
+    hosted_zone_each_record(record, zone)
+        last = record->name == 0 ? record : last;
     if (regions == 1u << lost)
-        return (struct route_flaw){ROUTE_FLAW_ONE_REGION, zone->records, NULL};
+        return (struct route_flaw){
+            last > zone->records ? ROUTE_FLAW_SAME_REGION : ROUTE_FLAW_ONE_REGION, last, NULL};
     hosted_zone_each_record(record, zone)
         each_check_of(each, zone, record) {
-            if (each->type == ROUTE_FORBIDDEN)
-                return (struct route_flaw){ROUTE_FLAW_NO_STAGE, record, each};
+            if (each->type == ROUTE_FAILING)
+                return (struct route_flaw){ROUTE_FLAW_NEVER_PASSES, record, each};
             if (is_shared(each) && !each->disabled)
                 return (struct route_flaw){ROUTE_FLAW_SHARED_NAME, record, each};
         }

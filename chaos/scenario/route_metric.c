@@ -12,26 +12,31 @@
 #define ALB "AWS/ApplicationELB"
 
 static const struct route_metric metrics[] = {
-    {GATEWAY, "Count", ROUTE_REQUESTS, false},
-    {GATEWAY, "4XXError", ROUTE_4XX, false},
-    {GATEWAY, "4xx", ROUTE_4XX, false},
-    {GATEWAY, "5XXError", ROUTE_5XX, false},
-    {GATEWAY, "5xx", ROUTE_5XX, false},
-    {GATEWAY, "Latency", ROUTE_MILLISECONDS, false},
-    {GATEWAY, "IntegrationLatency", ROUTE_MILLISECONDS, false},
-    {ALB, "RequestCount", ROUTE_REQUESTS, false},
-    {ALB, "HTTPCode_Target_4XX_Count", ROUTE_4XX, true},
-    {ALB, "HTTPCode_Target_5XX_Count", ROUTE_ANSWERED_5XX, true},
-    {ALB, "HTTPCode_ELB_5XX_Count", ROUTE_UNANSWERED, true},
-    {ALB, "TargetResponseTime", ROUTE_SECONDS, false},
+    {GATEWAY, "Count", ROUTE_REQUESTS, false, NULL},
+    {GATEWAY, "4XXError", ROUTE_4XX, false, "ApiId="},
+    {GATEWAY, "4xx", ROUTE_4XX, false, "ApiName="},
+    {GATEWAY, "5XXError", ROUTE_5XX, false, "ApiId="},
+    {GATEWAY, "5xx", ROUTE_5XX, false, "ApiName="},
+    {GATEWAY, "Latency", ROUTE_MILLISECONDS, false, NULL},
+    {GATEWAY, "IntegrationLatency", ROUTE_MILLISECONDS, false, NULL},
+    {ALB, "RequestCount", ROUTE_REQUESTS, false, NULL},
+    {ALB, "HTTPCode_Target_4XX_Count", ROUTE_4XX, true, NULL},
+    {ALB, "HTTPCode_Target_5XX_Count", ROUTE_ANSWERED_5XX, true, NULL},
+    {ALB, "HTTPCode_ELB_5XX_Count", ROUTE_UNANSWERED, true, NULL},
+    {ALB, "TargetResponseTime", ROUTE_SECONDS, false, NULL},
 };
 
 const struct route_metric *route_metric_find(const struct route_alarm *alarm)
 {
-    for (size_t i = 0; i < array_len(metrics); i++)
-        if (strcmp(metrics[i].namespace, alarm->namespace) == 0 &&
-            strcmp(metrics[i].name, alarm->metric) == 0)
-            return &metrics[i];
+    static const struct route_metric none = {GATEWAY, "", ROUTE_NOTHING, true, NULL};
+    for (const struct route_metric *at = metrics; at < metrics + array_len(metrics); at++) {
+        if (strcmp(at->namespace, alarm->namespace) != 0 || strcmp(at->name, alarm->metric) != 0)
+            continue;
+        for (uint32_t i = 0; at->foreign != NULL && i < alarm->dimensions.count; i++)
+            if (strncmp(alarm->dimensions.at[i], at->foreign, strlen(at->foreign)) == 0)
+                return &none;
+        return at;
+    }
     return NULL;
 }
 

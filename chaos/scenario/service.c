@@ -120,6 +120,8 @@ static const struct field fields[] = {
      .help = "Users go to the first healthy Region, to their own, to those that are on, or to all "
              "healthy ones"},
     {"off", FIELD_REGIONS, OF(off), .help = "The Regions whose routing control begins off"},
+    {"least_on", FIELD_WHOLE, OF(least_on), .max = SERVICE_REGIONS_MAX, .standard = "1",
+     .help = "A safety rule refuses a switch that leaves fewer routing controls on"},
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
      .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a "
              "ttl of 60s. template plays the records in the files of `cluster.tables`"},

@@ -39,6 +39,7 @@ struct service_settings {
     const char *host;        /* of the users' requests; NULL: the load balancer's address */
     const char *user_header; /* NULL: each connection is a user */
     uint64_t interval_ns, timeout_ns, threshold, checkers;
+    uint64_t least_on; /* routing controls, by ARC's safety rule */
     uint64_t ttl_ns, straggle_ns;
     double stragglers;
     uint64_t start_ns;

@@ -55,6 +55,8 @@ static double value_of(enum route_measure measure, int status, uint64_t ns)
         return (double)ns / 1e6;
     case ROUTE_SECONDS:
         return (double)ns / 1e9;
+    case ROUTE_NOTHING:
+        return 0;
     }
     unreachable();
 }

@@ -99,7 +99,7 @@ void instance_restart(struct instance *instance);
 void instances_heal(struct instances *instances);
 /* Appends a sentence for what healing leaves in the Region. */
 void instances_note_leftovers(const struct region_process *region, json_t *notes);
-/* Sets the routing controls of these Regions together. Unless `unsafe`, one Region must stay on. */
+/* Sets the routing controls of these Regions together. Unless `unsafe`, `least_on` must stay on. */
 bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off, bool unsafe,
                             const char *command, struct buf *error);
 /* Takes the reply to cluster->ask_metric for the check of this index. NAN: there are no data. */

@@ -97,8 +97,11 @@ bool instances_set_controls(struct instances *instances, uint8_t on, uint8_t off
                              "the fault route.off holds %s "
                              "off: end that fault first",
                              instance->region->name);
-    if (((instances->routing.on | on) & ~off) == 0 && !unsafe)
-        return text_fail(error, "the safety rule needs at least one routing control that is on");
+    const uint64_t least = instances->settings->least_on;
+    if ((uint64_t)__builtin_popcount((instances->routing.on | on) & (uint8_t)~off) < least &&
+        !unsafe)
+        return text_fail(error, "the safety rule needs at least %s on",
+                         text_counted(least, "routing control").text);
     instances_each(instance, instances) {
         if (((instance->off ? on : off) >> instance_index(instance) & 1) == 0)
             continue;

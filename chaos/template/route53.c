@@ -24,19 +24,23 @@ static const struct route53_type types[] = {
     {"AWS::CloudWatch::Alarm", "aws_cloudwatch_metric_alarm", ROUTE53_METRIC_ALARM, NULL},
     {"AWS::Route53RecoveryControl::RoutingControl",
      "aws_route53recoverycontrolconfig_routing_control", ROUTE53_ROUTING_CONTROL, NULL},
+    {"AWS::Route53RecoveryControl::SafetyRule", "aws_route53recoverycontrolconfig_safety_rule",
+     ROUTE53_SAFETY_RULE, NULL},
     {ELB "TargetGroup", "aws_lb_target_group", ROUTE53_TARGET_GROUP, NULL},
     {ELB "TargetGroup", "aws_alb_target_group", ROUTE53_TARGET_GROUP, NULL},
     {ELB "Listener", "aws_lb_listener", ROUTE53_LISTENER, NULL},
     {ELB "Listener", "aws_alb_listener", ROUTE53_LISTENER, NULL},
-    {ELB "LoadBalancer", "aws_lb", ROUTE53_TARGET, "elb."},
-    {ELB "LoadBalancer", "aws_alb", ROUTE53_TARGET, "elb."},
+    {ELB "ListenerRule", "aws_lb_listener_rule", ROUTE53_LISTENER_RULE, NULL},
+    {ELB "ListenerRule", "aws_alb_listener_rule", ROUTE53_LISTENER_RULE, NULL},
+    {ELB "LoadBalancer", "aws_lb", ROUTE53_LOAD_BALANCER, "elb."},
+    {ELB "LoadBalancer", "aws_alb", ROUTE53_LOAD_BALANCER, "elb."},
     {"AWS::ApiGateway::Stage", "aws_api_gateway_stage", ROUTE53_STAGE, GATEWAY},
     {"AWS::ApiGateway::Deployment", "aws_api_gateway_deployment", ROUTE53_STAGE, GATEWAY},
     {"AWS::ApiGatewayV2::Stage", "aws_apigatewayv2_stage", ROUTE53_STAGE, GATEWAY},
     {"AWS::Serverless::Api", NULL, ROUTE53_STAGE, GATEWAY},
     {"AWS::Serverless::HttpApi", NULL, ROUTE53_STAGE, GATEWAY},
-    {"AWS::ApiGateway::RestApi", "aws_api_gateway_rest_api", ROUTE53_TARGET, GATEWAY},
-    {"AWS::ApiGatewayV2::Api", "aws_apigatewayv2_api", ROUTE53_TARGET, GATEWAY},
+    {"AWS::ApiGateway::RestApi", "aws_api_gateway_rest_api", ROUTE53_API, GATEWAY},
+    {"AWS::ApiGatewayV2::Api", "aws_apigatewayv2_api", ROUTE53_API, GATEWAY},
     {"AWS::ApiGateway::DomainName", "aws_api_gateway_domain_name", ROUTE53_TARGET, GATEWAY},
     {"AWS::ApiGatewayV2::DomainName", "aws_apigatewayv2_domain_name", ROUTE53_TARGET, GATEWAY},
     {"AWS::CloudFront::Distribution", "aws_cloudfront_distribution", ROUTE53_DISTRIBUTION,
@@ -59,7 +63,8 @@ void route53_make_up(const struct route53_type *type, const char *label, const c
                      const char *region, struct buf *to)
 {
     const bool is_url = strstr(attribute, "Url") != NULL || strstr(attribute, "Endpoint") != NULL;
-    buf_printf(to, "%s%s" ROUTE53_STAND_IN ".%s%s%s", is_url ? "https://" : "", label,
+    buf_printf(to, "%s%s%s" ROUTE53_STAND_IN ".%s%s%s", is_url ? "https://" : "",
+               type != NULL && strstr(type->in_template, "::DomainName") != NULL ? "d-" : "", label,
                type != NULL && type->host != NULL ? type->host : "", region,
                strstr(attribute, "Url") != NULL ? "/" : "");
 }

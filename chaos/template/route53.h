@@ -14,7 +14,9 @@
 
 enum { ROUTES_MAX = 10000 }; /* of one load */
 
-#define ROUTE53_STAND_IN "--made-up" /* a part of each stand-in */
+#define ROUTE53_STAND_IN "--made-up"             /* a part of each stand-in */
+#define ROUTE53_IMPLICIT_API "ServerlessRestApi" /* that SAM makes of the events of functions */
+#define ROUTE53_IMPLICIT_STAGE "Prod"
 #define ROUTE53_REST_API "-rest" /* stands before that for a REST API, whose paths need a stage */
 
 enum route53_kind {
@@ -22,8 +24,12 @@ enum route53_kind {
     ROUTE53_HEALTH_CHECK,
     ROUTE53_METRIC_ALARM,
     ROUTE53_ROUTING_CONTROL,
+    ROUTE53_SAFETY_RULE,
     ROUTE53_TARGET_GROUP,
+    ROUTE53_LOAD_BALANCER,
     ROUTE53_LISTENER,
+    ROUTE53_LISTENER_RULE,
+    ROUTE53_API,
     ROUTE53_STAGE,
     ROUTE53_DISTRIBUTION,
     ROUTE53_ACCELERATOR,
@@ -48,6 +54,7 @@ enum route53_kind {
     X(TYPE, HEALTH_CHECK, ROUTE53_CONFIG "Type", "type")                                           \
     X(HOST, HEALTH_CHECK, ROUTE53_CONFIG "FullyQualifiedDomainName", "fqdn")                       \
     X(ADDRESS, HEALTH_CHECK, ROUTE53_CONFIG "IPAddress", "ip_address")                             \
+    X(PORT, HEALTH_CHECK, ROUTE53_CONFIG "Port", "port")                                           \
     X(PATH, HEALTH_CHECK, ROUTE53_CONFIG "ResourcePath", "resource_path")                          \
     X(SEARCH, HEALTH_CHECK, ROUTE53_CONFIG "SearchString", "search_string")                        \
     X(INTERVAL, HEALTH_CHECK, ROUTE53_CONFIG "RequestInterval", "request_interval")                \
@@ -76,6 +83,10 @@ enum route53_kind {
     X(LIMIT, METRIC_ALARM, "Threshold", "threshold")                                               \
     X(MISSING, METRIC_ALARM, "TreatMissingData", "treat_missing_data")                             \
     X(CONTROL_NAME, ROUTING_CONTROL, "Name", "name")                                               \
+    X(RULE_TYPE, SAFETY_RULE, "RuleConfig.Type", "rule_config.type")                               \
+    X(RULE_LEAST, SAFETY_RULE, "RuleConfig.Threshold", "rule_config.threshold")                    \
+    X(RULE_INVERTED, SAFETY_RULE, "RuleConfig.Inverted", "rule_config.inverted")                   \
+    X(RULE_GATES, SAFETY_RULE, "GatingRule.GatingControls", "gating_controls")                     \
     X(GROUP_TYPE, TARGET_GROUP, "TargetType", "target_type")                                       \
     X(GROUP_PROTOCOL, TARGET_GROUP, "Protocol", "protocol")                                        \
     X(GROUP_ENABLED, TARGET_GROUP, "HealthCheckEnabled", "health_check.enabled")                   \
@@ -86,7 +97,14 @@ enum route53_kind {
     X(GROUP_PASSES, TARGET_GROUP, "HealthyThresholdCount", "health_check.healthy_threshold")       \
     X(GROUP_STATUSES, TARGET_GROUP, "Matcher.HttpCode", "health_check.matcher")                    \
     X(BALANCER, LISTENER, "LoadBalancerArn", "load_balancer_arn")                                  \
+    X(LISTENS, LISTENER, "Port", "port")                                                           \
+    X(ACTION, LISTENER, "DefaultActions.Type", "default_action.type")                              \
     X(FORWARDS, LISTENER, "DefaultActions.TargetGroupArn", "default_action.target_group_arn")      \
+    X(RULE_LISTENER, LISTENER_RULE, "ListenerArn", "listener_arn")                                 \
+    X(SCHEME, LOAD_BALANCER, "Scheme", "internal")                                                 \
+    X(DNS_NAME, LOAD_BALANCER, "DNSName", "dns_name")                                              \
+    X(API_CLOSED, API, "DisableExecuteApiEndpoint", "disable_execute_api_endpoint")                \
+    X(STAGE_CLOSED, STAGE, "DisableExecuteApiEndpoint", "disable_execute_api_endpoint")            \
     X(STAGE_NAME, STAGE, "StageName", "stage_name")                                                \
     X(STAGE_TITLE, STAGE, "StageName", "name")                                                     \
     X(STAGE_API, STAGE, "RestApiId", "rest_api_id")                                                \

@@ -42,62 +42,24 @@ static void copy(struct making *making, const char *key, const struct route53_re
                                      route53_has(from, field) ? "" : ", by default"));
 }
 
-/* Finds what a reference or a parameter names: by its ID, by a name of its own, or by its name in
- * the files. One in `region` comes first. */
-static const struct route53_resource *find(const struct wiring *wiring, enum route53_kind kind,
-                                           const char *text, uint16_t region)
-{
-    const struct route53_resource *found = NULL;
-    route53_each(each, wiring->plans) {
-        const char *own = each->values[ROUTE53_ALARM_NAME].text;
-        if (each->kind == kind && each->absent == NULL &&
-            ((each->id != NULL && strcmp(each->id, text) == 0) || strcmp(each->name, text) == 0 ||
-             (own != NULL && strcmp(own, text) == 0)) &&
-            (found == NULL || (each->region == region && found->region != region)))
-            found = each;
-    }
-    return found;
-}
-
 /* ---- Endpoints ---- */
 
-/* Returns the path without the stage of API Gateway that it begins with. NULL: it has none. */
-static const char *skip_stage(const struct wiring *wiring, const char *path)
-{
-    const struct bytes first = bytes_make(path + 1, strcspn(path + 1, "/?"));
-    route53_each(stage, wiring->plans)
-        for (enum route53_field field = ROUTE53_STAGE_NAME; field <= ROUTE53_STAGE_TITLE; field++)
-            if (stage->values[field].text != NULL && bytes_is(first, stage->values[field].text))
-                return path + 1 + first.len;
-    return NULL;
-}
-
-/* Whether the host is that of a REST API, and the files tell all stages. */
-static bool needs_stage(const struct wiring *wiring, const char *host)
-{
-    bool has_stage = false, is_rest = strstr(host, ROUTE53_REST_API ROUTE53_STAND_IN) != NULL;
-    route53_each(stage, wiring->plans) {
-        const char *api = stage->values[ROUTE53_STAGE_API].text, *rest = host;
-        if (stage->values[ROUTE53_STAGE_NAME].doubt != NULL)
-            return false;
-        has_stage |= stage->values[ROUTE53_STAGE_NAME].text != NULL;
-        is_rest |= api != NULL && text_skip_prefix(&rest, api) && *rest == '.';
-    }
-    return has_stage && is_rest;
-}
-
-static void put_path(struct making *making, const char *host)
+static void put_path(struct making *making, const char *name, const char *host, const char *type)
 {
     struct wiring *wiring = making->wiring;
-    copy(making, "path", making->route, ROUTE53_PATH, "health", "/", NULL);
+    const bool is_tcp = strcmp(type, "TCP") == 0;
+    struct wiring_request request = {
+        name, host, .is_plain = !is_tcp && strncmp(type, "HTTPS", 5) != 0, .is_tcp = is_tcp};
+    request.port = wiring_number(wiring, making->route, ROUTE53_PORT, NULL,
+                                 request.is_plain ? "80" : "443", "");
+    if (!is_tcp)
+        copy(making, "path", making->route, ROUTE53_PATH, "health", "/", NULL);
     const char *path = json_get_text_or(making->check, "path", "/");
-    path = wiring_text(wiring, "%s%s", *path == '/' ? "" : "/", path);
-    const char *rest = strstr(host, ".execute-api.") != NULL ? skip_stage(wiring, path) : NULL;
-    if (rest != NULL)
-        path = wiring_text(wiring, "%s%s", *rest == '/' ? "" : "/", rest);
-    else if (needs_stage(wiring, host) && json_object_get(wiring->given, "health") == NULL)
-        put(making, "type", "forbidden");
-    put(making, "path", path);
+    request.path = wiring_text(wiring, "%s%s", *path == '/' ? "" : "/", path);
+    const struct wiring_way way = wiring_find_way(wiring, request);
+    put(making, "type", way.type);
+    put(making, "why", way.why);
+    put(making, "path", is_tcp ? NULL : way.path);
 }
 
 /* A host without a Region may be the target of a latency record, or of the check's own record. */
@@ -121,17 +83,16 @@ static void make_endpoint(struct making *making, const char *type)
     const char *host = wiring_value(wiring, route, ROUTE53_ADDRESS, NULL, name);
     const size_t regions = json_array_size(route->values[ROUTE53_CHECKERS].list);
     put(making, "type", strcmp(type, "TCP") == 0 ? "tcp" : "http");
-    if (host == NULL) {
+    if (host == NULL)
         wiring_refuse(wiring, route, "it has no host to ask");
-    } else {
-        const struct wiring_target target = wiring_follow(wiring, route, host);
-        if (target.routed == NULL || !wiring_is_named(target.routed, wiring->name))
-            put(making, "region", find_region(making, target));
-    }
-    if (name != NULL && strstr(name, ROUTE53_STAND_IN) == NULL)
-        put(making, "host", wiring_host(wiring, name));
-    if (strcmp(type, "TCP") != 0)
-        put_path(making, wiring_host(wiring, name != NULL ? name : ""));
+    const struct wiring_target target = wiring_follow(wiring, route, host != NULL ? host : "");
+    const bool is_shared = target.routed != NULL && wiring_is_named(target.routed, wiring->name);
+    if (!is_shared)
+        put(making, "region", find_region(making, target));
+    name = wiring_host(wiring, name != NULL ? name : "");
+    if (*name != 0 && strstr(name, ROUTE53_STAND_IN) == NULL)
+        put(making, "host", name);
+    put_path(making, name, target.host, type);
     if (strstr(type, "_STR_MATCH") != NULL)
         copy(making, "search", route, ROUTE53_SEARCH, NULL, NULL, NULL);
     copy(making, "interval", route, ROUTE53_INTERVAL, "interval", "30", "s");
@@ -170,11 +131,12 @@ static void copy_alarm(struct making *making, const struct route53_resource *ala
          strcmp(space, "AWS/DynamoDB") == 0 ? "ignore" : "missing", NULL);
     const struct route_alarm named = {space,
                                       .metric = json_get_text_or(making->check, "metric", "")};
-    if (route_metric_find(&named) == NULL &&
-        wiring_value(wiring, alarm, ROUTE53_DIMENSIONS, NULL, NULL) != NULL)
+    const bool needs_values = route_metric_find(&named) == NULL;
+    if (needs_values ? wiring_value(wiring, alarm, ROUTE53_DIMENSIONS, NULL, NULL) != NULL
+                     : alarm->values[ROUTE53_DIMENSIONS].text != NULL)
         json_object_set(making->check, "dimensions", alarm->values[ROUTE53_DIMENSIONS].list);
     json_each(pair, json_object_get(making->check, "dimensions"))
-        if (strstr(json_string_value(pair), ROUTE53_STAND_IN) != NULL)
+        if (needs_values && strstr(json_string_value(pair), ROUTE53_STAND_IN) != NULL)
             wiring_refuse(wiring, alarm, "only a deployment knows one of its dimensions");
 }
 
@@ -184,7 +146,7 @@ static void make_alarm(struct making *making)
     const char *name = wiring_value(wiring, making->route, ROUTE53_ALARM, NULL, "");
     const char *place = wiring_value(wiring, making->route, ROUTE53_ALARM_REGION, NULL, "");
     const uint16_t region = region_id_find(bytes_text(place));
-    const struct route53_resource *alarm = find(wiring, ROUTE53_METRIC_ALARM, name, region);
+    const struct route53_resource *alarm = wiring_find(wiring, ROUTE53_METRIC_ALARM, name, region);
     put(making, "type", "alarm");
     if (region == REGION_ID_NONE)
         wiring_refuse(wiring, making->route, "the Region of its alarm is none of AWS's");
@@ -202,7 +164,7 @@ static void make_control(struct making *making)
 {
     struct wiring *wiring = making->wiring;
     const char *arn = wiring_value(wiring, making->route, ROUTE53_CONTROL, NULL, "");
-    const struct route53_resource *control = find(wiring, ROUTE53_ROUTING_CONTROL, arn, 0);
+    const struct route53_resource *control = wiring_find(wiring, ROUTE53_ROUTING_CONTROL, arn, 0);
     const char *slash = strrchr(arn, '/'), *name = slash != NULL ? slash + 1 : arn;
     if (control != NULL)
         name = wiring_value(wiring, control, ROUTE53_CONTROL_NAME, NULL, control->name);
@@ -218,6 +180,43 @@ static void make_control(struct making *making)
         put(making, "reversed", json_get_text(other, "reversed"));
         put(making, "region", json_get_text(other, "region"));
     }
+}
+
+void wiring_add_safety_rules(struct wiring *wiring, json_t *service)
+{
+    long least = 0, count = 0;
+    bool are_defined = false;
+    json_each(check, wiring->checks) {
+        if (!json_has_text(check, "type", "control"))
+            continue;
+        count++;
+        buf_printf(
+            wiring->report,
+            WIRING_PREFIX
+            "the routing control %s begins so that %s may get users, unless you give off=%s\n",
+            json_get_text(check, "control"), json_get_text(check, "region"),
+            json_get_text(check, "region"));
+    }
+    route53_each(rule, wiring->plans) {
+        are_defined |= rule->kind == ROUTE53_ROUTING_CONTROL && rule->absent == NULL;
+        if (rule->kind != ROUTE53_SAFETY_RULE || rule->absent != NULL || count == 0)
+            continue;
+        const char *type = wiring_value(wiring, rule, ROUTE53_RULE_TYPE, "least_on", "");
+        const long own =
+            strcmp(type, "ATLEAST") == 0
+                ? strtol(wiring_value(wiring, rule, ROUTE53_RULE_LEAST, "least_on", "1"), NULL, 10)
+            : strcmp(type, "AND") == 0 ? count
+                                       : 1;
+        if (route53_has(rule, ROUTE53_RULE_GATES) ||
+            wiring_is_true(wiring, rule, ROUTE53_RULE_INVERTED))
+            buf_printf(wiring->report,
+                       WIRING_PREFIX "%s: Tidemark does not play gating or inverted safety rules\n",
+                       wiring_place(wiring, rule, rule->line));
+        else
+            least = own > least ? own : least;
+    }
+    if (count > 0 && are_defined && json_object_get(wiring->given, "least_on") == NULL)
+        json_object_set_new(service, "least_on", json_sprintf("%ld", least));
 }
 
 /* ---- Checks ---- */
@@ -273,7 +272,7 @@ static void add_named(struct making outer, const char *text, json_t *ids)
                                             "TCP"};
     struct wiring *wiring = outer.wiring;
     const struct route53_resource *route =
-        find(wiring, ROUTE53_HEALTH_CHECK, text, outer.route->region);
+        wiring_find(wiring, ROUTE53_HEALTH_CHECK, text, outer.route->region);
     struct making making = {wiring, route, .region = outer.region, .depth = outer.depth + 1};
     if (route == NULL) {
         wiring_refuse(wiring, outer.route,
@@ -315,23 +314,6 @@ void wiring_add_check(struct wiring *wiring, const struct route53_resource *reco
 
 /* ---- The health of a target ---- */
 
-/* Returns the Region's only target group, or else the one that the load balancer forwards to. */
-static const struct route53_resource *find_group(struct wiring *wiring, const char *host,
-                                                 uint16_t region)
-{
-    const struct route53_resource *only = NULL;
-    uint32_t count = 0;
-    route53_each(each, wiring->plans) {
-        const char *balancer = each->values[ROUTE53_BALANCER].text;
-        const char *group = each->values[ROUTE53_FORWARDS].text;
-        if (balancer != NULL && group != NULL && strcasecmp(balancer, host) == 0)
-            return find(wiring, ROUTE53_TARGET_GROUP, group, region);
-        if (each->kind == ROUTE53_TARGET_GROUP && each->region == region && each->absent == NULL)
-            only = count++ == 0 ? each : NULL;
-    }
-    return only;
-}
-
 static void make_gateway(struct making *making)
 {
     put(making, "type", "gateway");
@@ -368,7 +350,7 @@ void wiring_add_target_check(struct wiring *wiring, const struct route53_resourc
     const bool is_gateway = strstr(host, ".execute-api.") != NULL;
     const bool is_balancer = strstr(host, ".elb.") != NULL;
     const struct route53_resource *group =
-        is_balancer ? find_group(wiring, host, region_id_find(bytes_text(region))) : NULL;
+        is_balancer ? wiring_find_group(wiring, host, region_id_find(bytes_text(region))) : NULL;
     struct making making = {wiring, group != NULL ? group : record, .region = region};
     if (group == NULL && json_array_size(ids) > 0)
         return;
@@ -376,8 +358,8 @@ void wiring_add_target_check(struct wiring *wiring, const struct route53_resourc
         (!is_balancer || json_object_get(wiring->given, "health") == NULL)) {
         wiring_refuse(wiring, record,
                       is_balancer
-                          ? "the files do not tell the target group of its load balancer: "
-                            "add that group's file to --tables, or give its path with --health"
+                          ? "the files do not tell which target group of its load balancer is your "
+                            "service's: give that group's path with --health"
                           : "Tidemark does not know the health of its target");
         return;
     }

@@ -152,7 +152,9 @@ static bool repeats(const struct route53_resource *record, const struct route53_
         const bool is_copy =
             strcmp(kept[i]->file, record->file) == 0 && kept[i]->stack != record->stack;
         if (!has_same(kept[i], record, ROUTE53_RECORD_TYPE) ||
-            (is_copy && has_same(kept[i], record, ROUTE53_SET)))
+            (is_copy && has_same(kept[i], record, ROUTE53_SET) &&
+             has_same(kept[i], record, ROUTE53_FAILOVER) &&
+             has_same(kept[i], record, ROUTE53_LATENCY)))
             return true;
         in_one_stack += is_copy && kept[i]->stack == kept[0]->stack;
     }
@@ -179,9 +181,19 @@ static void note_ttl(struct walk *walk, const struct route53_resource *record,
     wiring_try(wiring, own != NULL ? own : record, json_pack("{s:s+}", "ttl", ttl, "s"));
 }
 
+static const char *find_role(struct wiring *wiring, const struct route53_resource *record,
+                             const char *otherwise)
+{
+    const char *doubt = record->values[ROUTE53_FAILOVER].doubt;
+    if (doubt != NULL && record->is_assumed)
+        wiring_refuse(wiring, record, "%s; if each Region deploys the template, write " EACH_REGION,
+                      doubt);
+    return wiring_value(wiring, record, ROUTE53_FAILOVER, NULL, otherwise);
+}
+
 static void put_policy(struct wiring *wiring, const struct route53_resource *record, json_t *to)
 {
-    const char *failover = wiring_value(wiring, record, ROUTE53_FAILOVER, NULL, NULL);
+    const char *failover = find_role(wiring, record, NULL);
     const char *latency = wiring_value(wiring, record, ROUTE53_LATENCY, NULL, NULL);
     const char *weight = wiring_number(wiring, record, ROUTE53_WEIGHT, NULL, NULL, "");
     if (latency != NULL && region_id_find(bytes_text(latency)) == REGION_ID_NONE)
@@ -272,6 +284,11 @@ static void check_pair(struct wiring *wiring, const struct route53_resource *a, 
         json_equal(json_object_get(of_a, "region"), json_object_get(of_b, "region"));
     const bool same_role =
         json_equal(json_object_get(of_a, "failover"), json_object_get(of_b, "failover"));
+    if (a->values[ROUTE53_SET].text != NULL && has_same(a, b, ROUTE53_SET))
+        wiring_refuse(wiring, b,
+                      "Route 53 refuses it, because another record of its name has the "
+                      "SetIdentifier '%.128s' too",
+                      a->values[ROUTE53_SET].text);
     if (wiring->error.len > 0 || (!a->is_assumed && !b->is_assumed))
         return;
     if (same_role && !in_two_files && a->stack != b->stack)
@@ -315,7 +332,7 @@ static void add_name(struct walk *walk, const struct route53_resource *from, con
     }
     for (uint32_t i = 1; i < count; i++) {
         const struct route53_resource *record = kept[i];
-        if (strcasecmp(wiring_value(wiring, record, ROUTE53_FAILOVER, NULL, ""), "PRIMARY") == 0 &&
+        if (strcasecmp(find_role(wiring, record, ""), "PRIMARY") == 0 &&
             !has_same(record, kept[0], ROUTE53_FAILOVER)) {
             kept[i] = kept[0];
             kept[0] = record;
@@ -385,8 +402,10 @@ static void walk_files(struct walk *walk, json_t *service)
     const char *given = json_get_text(wiring->given, "ttl");
     if (given == NULL && walk->ttl >= 0)
         json_object_set_new(service, "ttl", json_sprintf("%.15gs", walk->ttl));
-    if (wiring->error.len == 0 && json_object_get(wiring->given, "policy") == NULL)
+    if (wiring->error.len == 0 && json_object_get(wiring->given, "policy") == NULL) {
         report_records(wiring);
+        wiring_add_safety_rules(wiring, service);
+    }
     wiring_settle_checks(wiring, service);
     if (given != NULL || walk->ttl >= 0)
         buf_printf(wiring->report, WIRING_PREFIX "ttl=%s from %s\n",

@@ -13,9 +13,6 @@
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 
-#define IMPLICIT_API "ServerlessRestApi" /* that SAM makes of a function's events */
-#define IMPLICIT_STAGE "Prod"
-
 struct stack {
     struct template_scope scope;
     struct template_scope *own;     /* `scope`, for the hooks that get it as a constant */
@@ -123,6 +120,13 @@ static const char *find_own_name(struct template_scope *scope, const struct node
     return key != NULL ? read_value(scope, resource, key).text : NULL;
 }
 
+/* Ref gives a routing control's ARN too. */
+static const char *find_given_arn(struct template_scope *scope, const char *id)
+{
+    char *name cleanup(text_release) = text_new("%s.RoutingControlArn", id);
+    return scope_find_given(scope, name);
+}
+
 /* template_scope.refer. A nested stack has the attribute Outputs.NAME, the CDK's reader of exports
  * has one for each export, and an API of SAM has Stage and DomainName. */
 static bool refer(const struct template_scope *given, const char *name, struct buf *to)
@@ -138,16 +142,18 @@ static bool refer(const struct template_scope *given, const char *name, struct b
         type = route53_find_type("AWS::Serverless::Api");
     else if (resource == NULL && strstr(attribute, "Url") == NULL) /* SAM makes FUNCTIONUrl */
         return false;
-    if (strcmp(name, IMPLICIT_API IMPLICIT_STAGE "Stage") == 0 ||
-        strcmp(name, IMPLICIT_API ".Stage") == 0)
-        own = IMPLICIT_STAGE;
+    if (strcmp(name, ROUTE53_IMPLICIT_API ROUTE53_IMPLICIT_STAGE "Stage") == 0 ||
+        strcmp(name, ROUTE53_IMPLICIT_API ".Stage") == 0)
+        own = ROUTE53_IMPLICIT_STAGE;
     else if (strcmp(attribute, "Stage") == 0)
         own = read_value(stack->own, resource, "Properties.StageName").text;
+    else if (*attribute == 0 && type != NULL && type->kind == ROUTE53_ROUTING_CONTROL)
+        own = find_given_arn(stack->own, id);
     else if (*attribute == 0)
         own = find_own_name(stack->own, resource);
     if (strcmp(attribute, "DistributionDomainName") == 0)
         type = route53_find_type("AWS::CloudFront::Distribution");
-    const bool is_rest = strcmp(id, IMPLICIT_API) == 0 ||
+    const bool is_rest = strcmp(id, ROUTE53_IMPLICIT_API) == 0 ||
                          has_type(resource, "AWS::Serverless::Api") ||
                          has_type(resource, "AWS::ApiGateway::RestApi");
     char *label cleanup(text_release) =
@@ -273,14 +279,10 @@ static void read_resource(struct stack *stack, const struct node *resource)
 static void add_globals(struct stack *stack, const struct node *globals)
 {
     struct route53_resource route = stack->common;
-    route.kind = ROUTE53_STAGE;
     route.name = "Globals";
     route.line = globals != NULL ? globals->key_line : 1;
     add_domain(stack, route, node_find(globals, "Api"));
     add_domain(stack, route, node_find(globals, "HttpApi"));
-    route.values[ROUTE53_STAGE_NAME].text = IMPLICIT_STAGE;
-    if (node_find(stack->scope.root, "Transform") != NULL)
-        route53_add(stack->scope.plans, &route);
 }
 
 /* Has steps and memory of its own, so that the limits of tables and resources stay theirs. */

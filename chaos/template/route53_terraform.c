@@ -219,9 +219,10 @@ static bool fits(enum route53_field field, const char *text)
     const bool is_check = strstr(text, "aws_route53_health_check.") != NULL;
     if (field == ROUTE53_CHECK || field == ROUTE53_CHILDREN)
         return is_check;
-    return !is_check && (route53_paths[field].kind == ROUTE53_LISTENER || field == ROUTE53_VALUES ||
-                         field == ROUTE53_ALIAS || field == ROUTE53_HOST ||
-                         field == ROUTE53_ADDRESS || field == ROUTE53_CONTROL);
+    return !is_check &&
+           (field == ROUTE53_BALANCER || field == ROUTE53_FORWARDS ||
+            field == ROUTE53_RULE_LISTENER || field == ROUTE53_VALUES || field == ROUTE53_ALIAS ||
+            field == ROUTE53_HOST || field == ROUTE53_ADDRESS || field == ROUTE53_CONTROL);
 }
 
 /* Finds a value that only an apply knows. */
@@ -292,7 +293,8 @@ static void read_instance(struct tracer *tracer, const struct terraform_instance
                           enum route53_kind kind)
 {
     const struct place place = find_place(tracer, instance->address);
-    const char *id = text_at(instance->values, kind == ROUTE53_HEALTH_CHECK ? "id" : "arn");
+    const char *id = text_at(instance->values,
+                             kind == ROUTE53_HEALTH_CHECK || kind == ROUTE53_API ? "id" : "arn");
     const char *fqdn = kind == ROUTE53_RECORD ? text_at(instance->values, "fqdn") : "";
     struct buf stand_in cleanup(buf_deinit) = {0};
     make_up(tracer, instance, &stand_in);

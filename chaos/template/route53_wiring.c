@@ -146,6 +146,21 @@ const char *wiring_region(struct wiring *wiring, const struct route53_resource *
     return NULL;
 }
 
+const struct route53_resource *wiring_find(const struct wiring *wiring, enum route53_kind kind,
+                                           const char *text, uint16_t region)
+{
+    const struct route53_resource *found = NULL;
+    route53_each(each, wiring->plans) {
+        const char *own = each->values[ROUTE53_ALARM_NAME].text;
+        if (each->kind == kind && each->absent == NULL &&
+            ((each->id != NULL && strcmp(each->id, text) == 0) || strcmp(each->name, text) == 0 ||
+             (own != NULL && strcmp(own, text) == 0)) &&
+            (found == NULL || (each->region == region && found->region != region)))
+            found = each;
+    }
+    return found;
+}
+
 /* ---- Hosts ---- */
 
 const char *wiring_host(struct wiring *wiring, const char *text)

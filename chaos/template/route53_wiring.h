@@ -60,6 +60,10 @@ void wiring_try(struct wiring *wiring, const struct route53_resource *route, jso
 /* Returns the Region's name, and refuses one that has no instance of the service. */
 const char *wiring_region(struct wiring *wiring, const struct route53_resource *route,
                           uint16_t region, const char *host);
+/* Finds what a reference or a parameter names: by its ID, by a name of its own, or by its name in
+ * the files. One in `region` comes first. */
+const struct route53_resource *wiring_find(const struct wiring *wiring, enum route53_kind kind,
+                                           const char *text, uint16_t region);
 
 /* Returns the host of a name or a URL, in lower case and without a last dot. */
 const char *wiring_host(struct wiring *wiring, const char *text);
@@ -70,6 +74,24 @@ const char *wiring_answer(const struct route53_resource *record);
 struct wiring_target wiring_follow(struct wiring *wiring, const struct route53_resource *from,
                                    const char *host);
 
+/* ---- route53_ways.c: what lies between a health checker and the service ---- */
+
+struct wiring_request {
+    const char *name, *host; /* the one that it asks for, and the one that this leads to */
+    const char *port, *path; /* the first may be NULL */
+    bool is_plain, is_tcp;   /* HTTP without TLS; only a connection */
+};
+
+struct wiring_way {
+    const char *path;       /* that the service sees */
+    const char *type, *why; /* of a check that never reaches the service; else NULL */
+};
+
+struct wiring_way wiring_find_way(struct wiring *wiring, struct wiring_request request);
+/* Returns the service's target group behind the load balancer. NULL: that is not known. */
+const struct route53_resource *wiring_find_group(struct wiring *wiring, const char *host,
+                                                 uint16_t region);
+
 /* ---- route53_checks.c. Each adds the id of a check to `ids`, and the check to the wiring. ---- */
 
 /* `region` is the one that the record leads to, or NULL if there are several. */
@@ -78,6 +100,8 @@ void wiring_add_check(struct wiring *wiring, const struct route53_resource *reco
 /* For EvaluateTargetHealth. It adds nothing if the record's own check must do. */
 void wiring_add_target_check(struct wiring *wiring, const struct route53_resource *record,
                              const char *host, const char *region, json_t *ids);
+/* Sets `least_on` by the safety rules, if the files define the routing controls. */
+void wiring_add_safety_rules(struct wiring *wiring, json_t *service);
 /* Moves the first check's path and times into `service`, and lets the user's settings win. */
 void wiring_settle_checks(struct wiring *wiring, json_t *service);
 

@@ -202,6 +202,7 @@ void check_of_recovery(struct check_finding *finding)
     struct outcome *outcome = finding->outcome;
     struct untested_names untested = {0};
     judge_untested(finding, &untested);
+    judge_runbook(finding);
     for (struct outcome_expect *found = outcome->expects;
          found < outcome->expects + outcome->expect_count; found++)
         if (found->result != THRESHOLD_HOLDS && is_of_recovery(found))
@@ -213,5 +214,4 @@ void check_of_recovery(struct check_finding *finding)
         if (!(untested.chosen >> name & 1))
             judge_name(finding, name);
     judge_evidence(finding, &untested);
-    judge_runbook(finding);
 }

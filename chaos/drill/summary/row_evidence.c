@@ -71,9 +71,7 @@ static void add_logs(const struct row_reader *reader)
         add_named_log(row, "exec.log");
     if (row->check != VERDICT_OK && row->began)
         add_named_log(row, RUN_CHECK_LOG_NAME);
-    bool runbook_failed = false;
-    for (uint32_t i = 0; i < outcome->evidence->event_count; i++)
-        runbook_failed |= strcmp(outcome->evidence->events[i].kind, EVIDENCE_RUNBOOK_FAILED) == 0;
+    const bool runbook_failed = evidence_has_event(outcome->evidence, EVIDENCE_RUNBOOK_FAILED);
     for (uint32_t i = 0; i < outcome->scenario->phase_count && runbook_failed; i++)
         add_named_log(row, text_phrase(RUN_STEP_LOG_FORMAT, i + 1).text);
 }

@@ -104,7 +104,27 @@ static const enum note_code flaw_codes[] = {
 json_t *causes_flaw_new(struct route_flaw flaw, const char *region)
 {
     return note_new(flaw_codes[flaw.kind], region, flaw.record != NULL ? flaw.record->id : NULL,
-                    flaw.check != NULL ? flaw.check->id : NULL);
+                    flaw.check != NULL ? flaw.check->id : NULL,
+                    flaw.check != NULL ? flaw.check->why : NULL);
+}
+
+static bool has_runbook(const struct scenario *scenario)
+{
+    for (uint32_t i = 0; i < scenario->phase_count; i++)
+        if (scenario->phases[i].runbook != 0)
+            return true;
+    return false;
+}
+
+static void add_runbook(const struct causes *causes, struct route_flaw flaw)
+{
+    const char *region = facts_region(causes->outcome, causes->lost);
+    if (evidence_has_event(causes->outcome->evidence, EVIDENCE_RUNBOOK_FAILED))
+        note_add(causes->summary, NOTE_CAUSE_RUNBOOK_FAILED, region);
+    else
+        note_add(causes->summary, NOTE_CAUSE_RUNBOOK_IN_VAIN, region,
+                 flaw.record != NULL ? flaw.record->id : NULL,
+                 flaw.check != NULL ? flaw.check->control : NULL);
 }
 
 /* Returns whether the wiring explains why users have stayed in the lost Region, or gone back. */
@@ -118,7 +138,9 @@ static bool add_flaw(const struct causes *causes)
         flaw = route_flaw_find(service->zone, causes->lost, seen->died, on);
     else if (service->policy == SERVICE_MANUAL && (on >> causes->lost & 1 || on == 0))
         flaw.kind = ROUTE_FLAW_CONTROL;
-    if (flaw.kind != ROUTE_SOUND)
+    if (flaw.kind == ROUTE_FLAW_CONTROL && has_runbook(causes->outcome->scenario))
+        add_runbook(causes, flaw);
+    else if (flaw.kind != ROUTE_SOUND)
         summary_take(causes->summary, flaw_codes[flaw.kind],
                      causes_flaw_new(flaw, facts_region(causes->outcome, causes->lost)));
     return flaw.kind != ROUTE_SOUND;

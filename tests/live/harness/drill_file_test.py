@@ -128,6 +128,8 @@ drill:
         keys = set(re.findall(r"\w+", self.refused("bad_setting", "zzzzzzzzzzzz")["stderr"]))
         self.save("zzzzzzzzzzzz: 1\ndrill: {requests: GET /}")
         keys |= set(re.findall(r"\w+", self.refused("bad_setting", "zzzzzzzzzzzz")["stderr"]))
+        self.save("drill: {runbook: {zzzzzzzzzzzz: 1}}")
+        keys |= {f"runbook_{key}" for key in re.findall(r"\w+", self.refused("bad_setting", "zzzzzzzzzzzz")["stderr"])}
         options = set(re.findall(r"^  (?:-\w, |    )--([a-z-]+)", self.drill(0, "--help").stdout, re.MULTILINE))
         self.assertEqual({name for name in options if not {name.replace("-", "_"), name + "s"} & keys},
                          {"cluster", "instant", "no-sandbox", "usage", "version"})

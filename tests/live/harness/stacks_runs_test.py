@@ -70,8 +70,9 @@ class Python(unittest.TestCase):
     def test_a_drill_whose_users_stay_is_too_slow(self):
         self.tidemark(4, "drill", "--lose", USA, "--before", "300ms", "--for", "1s", "--after", "300ms", *self.options,
                       "--instant", "--routing", "policy=manual", "--", *USERS)
-        self.assertIn(notes.doubts(self.figures("out/crash"), "failed_over"),
-                      (["errors_stayed"], ["table_stayed"]))  # the latter if the kill has met a write
+        doubt, cause = notes.doubts(self.figures("out/crash"), "failed_over")
+        self.assertIn(doubt, ("errors_stayed", "table_stayed"))  # the latter if the kill has met a write
+        self.assertEqual(cause, "cause_route_control")
         notes.one(self.figures("out/crash"), "did_not_fail_over", region=USA)
 
     def test_a_drill_refuses_the_threshold_of_homes_by_its_name(self):

@@ -59,7 +59,7 @@ class Waivers(unittest.TestCase):
     def drill(self, code, accept, outages="crash"):
         files = {"tables.json": {"Resources": {name: table(name) for name in ("orders", "likes")}},
                  "tidemark.yaml": {"tables": "tables.json", "durability": "os", "drill": {
-                     "before": "2s", "for": "2s", "after": "3s", "outages": outages, "accept": accept,
+                     "before": "2s", "for": "2s", "after": "3s", "outages": outages, "accept": accept, "jobs": 1,
                      "exec": [sys.executable, "-S", "-c", PROGRAM, USA, EUROPE]}}}
         for name, content in files.items():
             (self.place.folder / name).write_text(json.dumps(content))

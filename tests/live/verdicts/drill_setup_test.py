@@ -54,7 +54,7 @@ class Drill(unittest.TestCase):
         """Returns the report of the first run."""
         done = subprocess.run(
             [TIDEMARK, "drill", "--outages", outages, "--out", "out", "--before", "1s", "--for", "3s", "--after", "3s",
-             *(word for file in tables for word in ("--tables", file)),
+             "--jobs", "1", *(word for file in tables for word in ("--tables", file)),
              *(("--service", service, "--routing", QUICK) if service else ()), *options,
              "--", sys.executable, "-c", program, *paths],
             cwd=self.folder, text=True, capture_output=True, timeout=5 * DEADLINE)

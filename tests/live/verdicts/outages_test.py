@@ -143,7 +143,9 @@ class Options(Case):
                            "takeover": MUST_MOVE, "stranded_seconds": ["crash"], "rpo_seconds": ["destroyed"]}.items():
             self.assertEqual([name for name, scenario in scenarios.items() if key in scenario["expect"]], names, key)
         for name, scenario in scenarios.items():
-            self.assertEqual((scenario["phases"][-2]["for"], scenario["cluster"]["realistic"]), ("35s", True))
+            loss = scenario["phases"][-2]
+            self.assertEqual((loss["for"], loss["until"]["timeout"]), ("20s", "15s"))
+            self.assertIs(scenario["cluster"]["realistic"], True)
             self.assertIs(scenario["workload"]["must_recover"], True)
             (self.folder / name).write_text(json.dumps(scenario))
         self.tidemark(0, "chaos", "check", *OUTAGES)
@@ -254,7 +256,7 @@ class Rows(Case):
         notes.one(notes.of_run(self.folder / "out/crash"), "phase_timed_out", drill=True, regions=[USA])
 
     def test_an_interrupt_keeps_the_finished_rows_and_is_no_pass(self):
-        words = [TIDEMARK, "drill", "--outages", "isolated,lagging", "--out", "out", *SHORT, "--", *WRITE]
+        words = [TIDEMARK, "drill", "--outages", "isolated,lagging", "--jobs=1", "--out", "out", *SHORT, "--", *WRITE]
         with subprocess.Popen(words, cwd=self.folder, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                               start_new_session=True) as drill:
             next(line for line in drill.stderr if "] lagging" in line)

@@ -188,6 +188,22 @@ else:
 """
 
 
+# Each request asks this Region's STS, and then writes to the instance's own table.
+ASKS_STS = """
+import http.server, os, sys, boto3, botocore.config
+once, region = botocore.config.Config(retries={"max_attempts": 0}), sys.argv[1] or os.environ["AWS_REGION"]
+sts = boto3.client("sts", region, endpoint_url=f"https://sts.{region}.amazonaws.com", config=once)
+dynamodb = boto3.client("dynamodb", config=once)
+class Service(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        sts.get_caller_identity()
+        dynamodb.put_item(TableName="orders", Item={"id": {"S": self.path}})
+        self.send_response(204)
+        self.end_headers()
+http.server.ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), Service).serve_forever()
+"""
+
+
 class Runbook(unittest.TestCase):
     def setUp(self):
         self.place = Workplace(self)
@@ -229,6 +245,16 @@ class Runbook(unittest.TestCase):
             for name, (code, output) in zip(cases, pool.map(play, cases), strict=True):
                 self.assertEqual(code, SLOW, output)
                 self.assertIn(cases[name][1], output)
+
+    def test_a_standby_that_needs_the_dead_regions_sts_fails(self):
+        def play(region):
+            return self.place.run(
+                "drill", "--outages", "crash", "--tables", "tables.yaml", "--routing", f"quick,{FAST}", "--sandbox",
+                "--service", shlex.join(guarded(sys.executable, "-c", ASKS_STS, region)), "--request", "POST /{id}",
+                "--before", "1s", "--for", "4s", "--after", "5s", "--out", f"out{region}", "--instant")
+        with ThreadPoolExecutor() as pool:
+            for expected, (code, output) in zip((SLOW, PASS), pool.map(play, (USA, "")), strict=True):
+                self.assertEqual(code, expected, output)
 
     def test_isolated_has_no_runbook(self):
         code, output = self.drill("out", {"for": "1s", "after": "1s", "runbook": {"failover": "false"}},

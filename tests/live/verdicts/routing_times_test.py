@@ -50,7 +50,7 @@ class Case(unittest.TestCase):
                                "--service", SERVICE, *options], cwd=self.folder, stdout=subprocess.PIPE, check=False)
         rows = {row["name"]: row for row in json.loads(done.stdout)["rows"]}
         print(f"{time.monotonic() - began:.0f} s:",
-              {name: (row["conclusion"], row["figures"]["failover"]) for name, row in rows.items()}, file=sys.stderr)
+              {name: (row["conclusion"], row["cells"]["failover"]) for name, row in rows.items()}, file=sys.stderr)
         self.assertEqual(len(rows), 8)
         return rows
 
@@ -88,9 +88,12 @@ class Records(Case):
                 failed = [(start, end) for start, end, good in requests if not good]
                 span = max(end for _, end in failed) - min(start for start, _ in failed) if failed else 0
                 recorded = max(span, *(end - start for start, end, _ in requests))
-                print(name, row["figures"]["failover"], round(recorded, 1), file=sys.stderr)
+                exact = dict.fromkeys(("at_least", "at_most"), row["figures"]["failover"])
+                bounds = row["bounds"].get("failover", exact)
+                print(name, bounds, round(recorded, 1), file=sys.stderr)
                 self.assertEqual(row["exit_code"], PASS, row.get("reason"))
-                self.assertAlmostEqual(row["figures"]["failover"], recorded, delta=2)
+                self.assertAlmostEqual(bounds["at_least"], recorded, delta=2)
+                self.assertLess(recorded, bounds["at_most"] + 2)
 
     def test_an_alarm_on_5xx(self):
         template = plain_template("api", ResourcePath="/health")

@@ -364,8 +364,8 @@ class Folders(unittest.TestCase):
 
 
 class Stalls(unittest.TestCase):
-    def stall(self, seconds, *words):
-        """Suspends the drill's run while its worker waits for a slow response."""
+    def stall(self, runs, rto):
+        """Suspends so many of the drill's runs for 6 s, each while its worker waits for a slow response."""
         folder = make_folder(self.enterContext)
 
         def is_waiting():
@@ -374,18 +374,22 @@ class Stalls(unittest.TestCase):
             return 1.5 < time.time() - last.get("start", time.time())
 
         def suspend(drill):
-            wait_until("the worker waits", is_waiting)
-            run = int(Path(f"/proc/{drill.pid}/task/{drill.pid}/children").read_text())
-            os.kill(run, signal.SIGSTOP)
-            time.sleep(seconds)
-            os.kill(run, signal.SIGCONT)
+            children, earlier = Path(f"/proc/{drill.pid}/task/{drill.pid}/children"), ""
+            for _ in range(runs):
+                wait_until("the next run's worker waits",
+                           lambda last=earlier: children.read_text() not in ("", last) and is_waiting())
+                earlier = children.read_text()
+                os.kill(int(earlier), signal.SIGSTOP)
+                time.sleep(6)
+                os.kill(int(earlier), signal.SIGCONT)
 
-        return Drill(folder, "slow", "--before", "1s", "--for", "10s", "--after", "3s", "--no-failover", *words,
+        return Drill(folder, "slow", "--before", "1s", "--for", "10s", "--after", "3s", "--no-failover", "--rto", rto,
                      *worker("no-timeouts", "unqueued"), meanwhile=suspend)
 
-    def test_a_stall_that_may_explain_a_broken_threshold_is_an_error(self):
+    def test_a_stall_that_may_explain_a_broken_threshold_is_repeated_once_and_then_an_error(self):
         with ThreadPoolExecutor() as threads:
-            blamed, excused = threads.map(lambda rto: self.stall(6, "--rto", rto), ("500ms", "6s"))
+            blamed, repeated, excused = threads.map(self.stall, (1, 1, 2), ("500ms", "6s", "6s"))
+        self.assertEqual(repeated.objectives["RTO"]["result"], "met", repeated.printed)
         self.assertEqual((excused.code, excused.causes, excused.objectives["RTO"]["result"]),
                          (HARNESS, [None], "unknown"), excused.printed)
         self.assertIn("--jobs", excused.table["findings"][0]["advice"])

@@ -74,8 +74,27 @@ static void checks_follow_their_metrics(void **state)
     }
 }
 
+static void a_rest_api_lacks_the_metrics_of_an_http_api(void **state)
+{
+    (void)state;
+    const char *const dimensions[] = {"ApiName=shop"};
+    for (int of_http = 0; of_http < 2; of_http++) {
+        const struct route_alarm alarm = {GATEWAY,   of_http ? "5xx" : "5XXError",
+                                          "Sum",     "GreaterThanThreshold",
+                                          "missing", {dimensions, 1},
+                                          5,         MINUTE_NS,
+                                          1,         ROUTE_KEEPS_STATE};
+        struct alarm_check check;
+        alarm_check_init(&check, &alarm);
+        play_minute(&check, 'e');
+        assert_int_equal(alarm_check_step(&check), of_http);
+    }
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(checks_follow_their_metrics)};
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(checks_follow_their_metrics),
+        cmocka_unit_test(a_rest_api_lacks_the_metrics_of_an_http_api)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -58,7 +58,8 @@ static void read_files(const struct row *row, const json_t *given, json_t *impor
 static void describe(const json_t *service, json_t *part, struct buf *to)
 {
     json_each_member(key, value, part) {
-        if (json_is_string(value) && strcmp(key, "id") != 0 && strcmp(key, "name") != 0)
+        if (json_is_string(value) && strcmp(key, "id") != 0 && strcmp(key, "name") != 0 &&
+            strcmp(key, "why") != 0)
             buf_printf(to, "%s%s", to->len > 0 && to->at[to->len - 1] != '(' ? " " : "",
                        json_string_value(value));
         if (part == service && strcmp(key, "checks") == 0)
@@ -129,14 +130,14 @@ static void the_output_of_real_tools_is_read(void **state)
         {FIXTURES "failover.yaml", "45s /get/live 10s 2 " PAIR(" (http " US " " US ".example.com)"), .named = "yaml:25: Check"},
         {FIXTURES "stacks/cdk.out", NULL, .named = "name="},
         {FIXTURES "stacks/cdk.out", "30s /get/health 30s 3 " BOTH("http ", ""), .given = NAME("api")},
-        {FIXTURES "stacks/cdk.out", "30s " BOTH("alarm ", ALARM_5XX), .given = NAME("alarm")},
-        {FIXTURES "stacks/cdk.out", "30s (primary " US " (control shop-Usa " US ")) (secondary " EU " (control shop-Europe " EU "))", .given = NAME("control")},
+        {FIXTURES "stacks/cdk.out", "30s " BOTH("alarm ", ALARM_5XX " (ApiName=Api)"), .given = NAME("alarm")},
+        {FIXTURES "stacks/cdk.out", "30s 0 (primary " US " (control shop-Usa " US ")) (secondary " EU " (control shop-Europe " EU "))", .given = NAME("control")},
         {FIXTURES "stacks/cdk.out", "60s /get/group 5s 2 " BOTH("", " http 200 5s 5 1"), .given = NAME("balancer")},
         {FIXTURES "stacks/terraform/plan.json", "30s /get/health 30s 3 " BOTH("http ", ""), .given = NAME("api")},
-        {FIXTURES "stacks/terraform/plan.json", "30s /get/health 30s 3 (primary " US " (forbidden " US " /up)) (secondary " EU " (http " EU "))",
+        {FIXTURES "stacks/terraform/plan.json", "30s /get/health 30s 3 (primary " US " (failing " US " /up)) (secondary " EU " (http " EU "))",
          .given = NAME("api"), .parameter = "module.usa.aws_route53_health_check.api.resource_path=/up"},
-        {FIXTURES "stacks/terraform/plan.json", "30s " BOTH("alarm ", ALARM_5XX), .given = NAME("alarm")},
-        {FIXTURES "stacks/terraform/plan.json", "30s (primary " US " (control shop-" US " " US ")) (secondary " EU " (control shop-" EU " " EU "))", .given = NAME("control")},
+        {FIXTURES "stacks/terraform/plan.json", "30s " BOTH("alarm ", ALARM_5XX " (ApiName=shop)"), .given = NAME("alarm")},
+        {FIXTURES "stacks/terraform/plan.json", "30s 0 (primary " US " (control shop-" US " " US ")) (secondary " EU " (control shop-" EU " " EU "))", .given = NAME("control")},
         {FIXTURES "stacks/terraform/plan.json", "60s /get/group 5s 3 " BOTH("", " http 200 2s 3 1"), .given = NAME("balancer")},
     };
     ASSERT_ROWS(rows);
@@ -159,7 +160,7 @@ static void each_kind_of_check_is_read(void **state)
         {CHECKED("Type: HTTPS_STR_MATCH, SearchString: ok, FullyQualifiedDomainName: API.test."), .wiring = "5s / 30s 3 " PAIR(" (http api.test ok)")},
         {CHECKED(OF_API("/live/up")) REST_API, .wiring = "5s /up 30s 3 " PAIR(" (http " US ")")},
         {CHECKED(OF_API("!Sub '/${Live}'")) REST_API, .wiring = "5s / 30s 3 " PAIR(" (http " US ")")},
-        {CHECKED(OF_API("/up")) REST_API, .wiring = "5s " PAIR(" (forbidden " US " /up 30s 3)")},
+        {CHECKED(OF_API("/up")) REST_API, .wiring = "5s " PAIR(" (failing " US " /up 30s 3)")},
         {CHECKED("Type: CALCULATED, HealthThreshold: 1, ChildHealthChecks: [!Ref A, !Ref B]") CHECK("A", HTTP) CHECK("B", HTTP ", FailureThreshold: 1"),
          .wiring = "5s / 30s 3 " PAIR(" (calculated (http " US ") (http " US " 1) 1)")},
         {CHECKED("Type: RECOVERY_CONTROL, Inverted: true, RoutingControlArn: 'arn:a/routingcontrol/b'"),
@@ -207,6 +208,36 @@ static void targets_are_followed_to_their_regions(void **state)
     ASSERT_ROWS(rows);
 }
 
+#define LISTENER(name, port, action) RESOURCE(name, "ElasticLoadBalancingV2::Listener", "LoadBalancerArn: !Ref Lb, Port: " port ", DefaultActions: [{" action "}]")
+#define REDIRECTS BALANCER LISTENER("Plain", "80", "Type: redirect") LISTENER("Tls", "443", "Type: forward, TargetGroupArn: !Ref Web") GROUP
+#define OF_BALANCER(type) CHECKED("Type: " type ", FullyQualifiedDomainName: !GetAtt Lb.DNSName")
+#define WITH_RULE STACK(MAIN(ALIAS("!GetAtt Lb.DNSName", "true")) REDIRECTS RESOURCE("Rule", "ElasticLoadBalancingV2::ListenerRule", "ListenerArn: !Ref Tls") \
+    RESOURCE("Own", "ElasticLoadBalancingV2::TargetGroup", "HealthCheckPath: /own, UnhealthyThresholdCount: 4"))
+#define ENDS(type, path) "5s " PAIR(" (" type " " US " " path " 30s 3)")
+#define CONTROLLED CHECKED("Type: RECOVERY_CONTROL, RoutingControlArn: !Ref C") RESOURCE("C", "Route53RecoveryControl::RoutingControl", "Name: east")
+
+static void a_check_may_never_reach_the_service(void **state)
+{
+    (void)state;
+    static const struct row rows[] = {
+        {OF_BALANCER("HTTPS") REDIRECTS, .wiring = "5s / 30s 3 " PAIR(" (http " US ")")},
+        {OF_BALANCER("HTTP") REDIRECTS, .wiring = ENDS("gateway", "/")},
+        {OF_BALANCER("HTTP, Port: 8080") REDIRECTS, .wiring = ENDS("failing", "/")},
+        {OF_BALANCER("HTTP") RESOURCE("Lb", "ElasticLoadBalancingV2::LoadBalancer", "Scheme: internal"), .wiring = ENDS("failing", "/")},
+        {"Transform: AWS::Serverless-2016-10-31\n" CHECKED(OF_API("/Prod/up")) REST_API, .wiring = ENDS("failing", "/Prod/up")},
+        {CHECKED("Type: HTTPS, ResourcePath: /Prod/up, FullyQualifiedDomainName: !Sub '${ServerlessRestApi}.execute-api." US ".amazonaws.com'"),
+         .wiring = "5s /up 30s 3 " PAIR(" (http " US ")")},
+        {CHECKED("Type: HTTP, FullyQualifiedDomainName: !Ref Api") REST_API, .wiring = ENDS("failing", "/")},
+        {CHECKED("Type: HTTPS, FullyQualifiedDomainName: !GetAtt D.RegionalDomainName") RESOURCE("D", "ApiGateway::DomainName", ""), .wiring = ENDS("failing", "/")},
+        {CHECKED(OF_API("/live")) RESOURCE("Api", "Serverless::Api", "StageName: live, DisableExecuteApiEndpoint: true"), .wiring = ENDS("failing", "/live")},
+        {WITH_RULE, NULL, .named = "--health"},
+        {WITH_RULE, "60s 30s 4 " PAIR(" (" US " http 200 5s 5 1)"), .given = "{\"health\": \"/own\"}"},
+        {CONTROLLED, "5s 0 " PAIR(" (control east arn:a " US ")"), .parameter = "C.RoutingControlArn=arn:a"},
+        {CONTROLLED RESOURCE("R", "Route53RecoveryControl::SafetyRule", "RuleConfig: {Type: ATLEAST, Threshold: 2}"), .wiring = "5s 2 " PAIR(" (control east " US ")")},
+    };
+    ASSERT_ROWS(rows);
+}
+
 static void a_refusal_names_its_resource(void **state)
 {
     (void)state;
@@ -225,6 +256,8 @@ static void a_refusal_names_its_resource(void **state)
         {STACK(MAIN("TTL: 5m, ResourceRecords: [" US "]")), "5m"},
         {STACK(MAIN("TTL: 86400, ResourceRecords: [" US "]")), "86400"},
         {STACK(MAIN(TO(US) ", TTL: 5")), "f.yaml:2: Main"},
+        {STACK(ROUTED("A", "Region: " US ", " TO(US)) ROUTED("B", "Region: " US ", " TO(EU))), "B (f.yaml:3)"},
+        {STACK(ROUTED("A", "Region: !Ref AWS::Region, " TO("a"))), "SetIdentifier"},
         {STACK(MAIN_WITH("abc")), "f.yaml:2: Main"},
         {CHECKED("Type: HTPS"), "f.yaml:2: Probe"},
         {CHECKED(ASKS("www.test")), "www.test=REGION"},
@@ -298,6 +331,7 @@ int main(void)
         cmocka_unit_test(the_output_of_real_tools_is_read),
         cmocka_unit_test(each_kind_of_check_is_read),
         cmocka_unit_test(targets_are_followed_to_their_regions),
+        cmocka_unit_test(a_check_may_never_reach_the_service),
         cmocka_unit_test(a_refusal_names_its_resource),
         cmocka_unit_test(terraform_joins_by_id_or_by_reference),
         cmocka_unit_test(too_many_records_fail_only_the_routing),

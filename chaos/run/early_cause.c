@@ -3,6 +3,7 @@
  * that. Under Route 53's times, the user would otherwise wait minutes for the summary. */
 
 #include <stdio.h>
+#include <unistd.h>
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/report/summary/causes.h"
@@ -32,22 +33,35 @@ static json_t *find_cause(const struct run *run, const struct instance *instance
                     instance->region->name, service->health == NULL);
 }
 
-void early_cause_tick(struct run *run)
+/* Returns the instance of the Region that the latest faults have struck, or NULL. */
+static const struct instance *find_struck(const struct run *run)
 {
-    if (!run->options->of_options || run->has_told_cause || run->evidence.fault_count == 0 ||
-        inject_active(run->inject) == 0)
-        return;
-    const struct instance *instance = NULL;
     const struct scenario_phase *phase = engine_phase(&run->engine);
     while (phase > run->scenario->phases && phase->fault_count == 0)
         phase--;
-    if (phase->fault_count > 0 && phase->faults[0].region < run->cluster.region_count)
-        instance = instances_find(&run->cluster.regions[phase->faults[0].region]);
-    json_t *cause cleanup(json_release) = instance != NULL ? find_cause(run, instance) : NULL;
-    if (cause == NULL)
-        return;
+    return phase->fault_count > 0 && phase->faults[0].region < run->cluster.region_count
+               ? instances_find(&run->cluster.regions[phase->faults[0].region])
+               : NULL;
+}
+
+static void tell(struct run *run, const char *code, const char *text, const char *advice)
+{
     run->has_told_cause = true;
-    printf(RUN_CAUSE_LINE "%s %s %s\n", json_get_text(cause, "code"), json_get_text(cause, "text"),
-           json_get_text_or(cause, "advice", ""));
-    fflush(stdout);
+    dprintf(STDOUT_FILENO, RUN_CAUSE_LINE "%s %s %s\n", code, text, advice);
+}
+
+void early_cause_tick(struct run *run)
+{
+    if (!run->options->of_options || run->has_told_cause || inject_active(run->inject) == 0)
+        return;
+    const struct instance *instance = find_struck(run);
+    json_t *cause cleanup(json_release) = instance != NULL ? find_cause(run, instance) : NULL;
+    const char *failure = run->step.state == STEP_JUDGED
+                              ? evidence_find_event(&run->evidence, EVIDENCE_RUNBOOK_FAILED)
+                              : NULL;
+    if (failure != NULL)
+        tell(run, EVIDENCE_RUNBOOK_FAILED, failure, "Its output is in the run's folder.");
+    else if (cause != NULL)
+        tell(run, json_get_text(cause, "code"), json_get_text(cause, "text"),
+             json_get_text_or(cause, "advice", ""));
 }

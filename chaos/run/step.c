@@ -53,8 +53,7 @@ void step_remove_logs(const struct run *run)
     }
 }
 
-/* A runbook's own Region is the surviving one, so that only its own choices lead it to the other.
- */
+/* Gives a runbook the surviving Region as its own, so only its own choices lead it elsewhere. */
 static void name_regions(const struct run *run, uint8_t failed, struct text_list *to)
 {
     const struct scenario_cluster *cluster = &run->scenario->cluster;

@@ -133,6 +133,10 @@ bool config_parse_service(struct config *config, struct buf *error)
 bool config_read_service(struct config *config, struct buf *error)
 {
     struct config_service *service = &config->service;
+    const bool is_unset = service->as_deployed && json_object_size(service->mapping) > 0 &&
+                          json_object_get(service->mapping, "preset") == NULL;
+    if (is_unset)
+        json_object_set_new(service->mapping, "preset", json_string("route53"));
     if (!config_parse_service(config, error))
         return false;
     if (service->settings.port != 0 && !config->sandbox)
@@ -145,13 +149,10 @@ bool config_read_service(struct config *config, struct buf *error)
         return text_fail(error, "\n");
     if (!service->is_quiet)
         container_client_warn(service->settings.exec, "service", false);
-    const bool is_unset = service->as_deployed && service->settings.regions != 0 &&
-                          json_object_get(service->mapping, "preset") == NULL;
-    if (service->settings.preset != SERVICE_TEMPLATE && !is_unset)
+    if (service->settings.zone != NULL ||
+        (is_unset ? json_object_get(service->mapping, "policy") != NULL
+                  : service->settings.preset != SERVICE_TEMPLATE))
         return true;
-    if (service->settings.zone != NULL || (is_unset && json_object_get(service->mapping, "policy")))
-        return put(service->mapping, bytes_literal("preset"), "route53", error) &&
-               config_parse_service(config, error);
     const struct routing_request request = {
         &config->sources, config->regions[0], &config->accounts, config_region_set(config),
         service->mapping, is_unset,           !service->is_quiet};

@@ -119,7 +119,7 @@ class Lengths(Drill):
         def routing(*options):
             return json.loads(self.drill("--outages", "crash", "--print", *options).stdout)["service"]
         (self.folder / "dns.json").write_text(json.dumps(plain_template("api")))
-        self.assertEqual(routing()["preset"], "route53")
+        self.assertEqual(routing("--routing", "timeout=4s")["preset"], "route53")
         self.assertEqual(len(routing("--tables", "dns.json")["records"]), 2)
         for setting in "quick", "route53", "nearest":
             self.assertNotIn("records", routing("--tables", "dns.json", "--routing", setting))

@@ -54,7 +54,8 @@ const struct option_row drill_options[] = {
     {.help = "The outage:", .group = 2},
     {"outages", "all|A,B", "Try these outages, each on a cluster of its own",
      MEMBER(outage_names)},
-    {"lose", "REGION", "The Region that fails (default: that of the primary record, or else the first)", MEMBER(plan.region)},
+    {"lose", "REGION", "The Region that fails (default: that of the primary record, or else the "
+     "first)", MEMBER(plan.region)},
     {"disk", NULL, "With --lose and --for: the outage destroyed, in place of crash", MEMBER(disk)},
     {"for", "TIME", "How long an outage lasts (default: 20s, or as long as the routing needs. It "
      "runs on to --rto while users have not recovered)", MEMBER(plan.down)},
@@ -71,7 +72,8 @@ const struct option_row drill_options[] = {
      MEMBER(plan.runbook.failback), .key = ""},
     {"runbook-delay", "TIME", "How long after the outage's start and end they run (default: 0s)",
      MEMBER(plan.runbook.delay), .key = ""},
-    {"runbook-timeout", "TIME", "How long each may take (default: 5m)", MEMBER(plan.runbook.timeout),
+    {"runbook-timeout", "TIME", "How long each may take (default: 5m)",
+     MEMBER(plan.runbook.timeout),
      .key = ""},
     {.help = "The cluster:", .group = 3},
     {"items", "TABLE=PATH", "The items of such a table; repeatable", MEMBER(sources.items)},

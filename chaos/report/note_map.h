@@ -468,8 +468,10 @@ CAUSE(CAUSE_SWITCHED_LATE, "Users left {region} too late for your objective of {
 CAUSE(CAUSE_RUNBOOK_FAILED, "The runbook has failed, so the users stayed in {region}.",
       "Fix the runbook first.")
 CAUSE(CAUSE_RUNBOOK_IN_VAIN, "The runbook has ended without an error, but the users stayed in "
-      "{region}<: {record} follows the routing control {control}>.", "Make sure that it switches the "
-      "failed Region's control off and a standby's on, and that each record has its own Region's control.")
+      "{region}<: {record} follows the routing control {control}>.",
+      "Make sure that it switches the "
+      "failed Region's control off and a standby's on, and that each record has its own Region's "
+      "control.")
 CAUSE(CAUSE_ALARM_QUIET, "The health check {check} stayed healthy while requests in {region} "
       "failed or hung, so no user moved to another Region.", "Make its alarm on {metric} fire for "
       "these requests. A dead Region publishes no metrics, so treat missing data as breaching, or "
@@ -481,7 +483,8 @@ CAUSE(CAUSE_ALARM_RELAPSE, "The health check {check} became healthy again during
 CAUSE(CAUSE_ALARM_LATE, "Users left {region} too late for your objective of {threshold}. The "
       "health check {check} took {detection} to turn unhealthy<, and DNS caches took {caches} "
       "more>.", "Give its alarm fewer or shorter periods, or lower the DNS TTL (now {ttl}).")
-#define FLAW(code, ...) CAUSE(CAUSE_ROUTE_##code, "{-region}<{-record}><{-check}><{-why}>" __VA_ARGS__)
+#define FLAW(code, ...) CAUSE(CAUSE_ROUTE_##code, \
+     "{-region}<{-record}><{-check}><{-why}>" __VA_ARGS__)
 FLAW(ONE_REGION, "{record} has no other record beside it that leads out of {region}, so Route 53 "
      "cannot move any user.", "Add a record of the same name for another Region. If each Region "
      "deploys the template, give each one's values with --parameters REGION:NAME=VALUE.")
@@ -496,8 +499,10 @@ FLAW(INVERTED, "The health check {check} of {record} is inverted, so Route 53 se
 FLAW(WRONG_TARGET, "The health check {check} watches another Region than its record {record} leads "
      "to, so the users stay in {region}.", "Let each record's check ask that record's own target.")
 FLAW(SAME_CHECK, "{record} uses {check}, like the record of {region}. So both are unhealthy "
-     "together, and Route 53 moves no user.", "Give each Region's record a health check of its own.")
-FLAW(SHARED_NAME, "The health check {check} of {record} asks the name that it routes. So it follows "
+     "together, and Route 53 moves no user.",
+     "Give each Region's record a health check of its own.")
+FLAW(SHARED_NAME,
+     "The health check {check} of {record} asks the name that it routes. So it follows "
      "the users, and cannot keep them out of {region}.",
      "Let it ask a name that always leads to its own Region.")
 FLAW(NEVER_PASSES, "The health check {check} of {record} never passes on AWS<: {why}>.",
@@ -509,7 +514,8 @@ FLAW(CALCULATED, "The calculated check {check} of {record} stays healthy when {r
 FLAW(GATEWAY, "The health of {record} is only that of API Gateway or a load balancer, which stays "
      "green while your service in {region} fails<: {why}>.",
      "Give it a health check that reaches your service, at a path that reads your table.")
-FLAW(CONTROL, "The routing controls were not switched so that users could leave {region}<: {record} "
+FLAW(CONTROL,
+     "The routing controls were not switched so that users could leave {region}<: {record} "
      "follows {check}>.", "Name the command that switches them, with --runbook-failover "
      "or the key `runbook`. It must switch the failed Region off, and a standby on.")
 #undef FLAW

@@ -7,10 +7,10 @@
 
 #include "chaos/aws/host.h"
 #include "chaos/aws/lambda/lambda.h"
-#include "chaos/checker/recovery/calm.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/front_door/door_endpoint.h"
 #include "chaos/history/items.h"
+#include "chaos/history/operations/calm.h"
 #include "chaos/run/run_internal.h"
 #include "chaos/run/stop_if.h"
 #include "conflict/base/alloc.h"

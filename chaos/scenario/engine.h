@@ -49,7 +49,7 @@ struct engine_load {
     bool cold;                      /* an open request to the service is over a second old */
     bool returned; /* all users go where they went at first, and all instances run */
     uint64_t
-        calm_ns; /* as of calm_since (checker/recovery/calm.h); only while engine_awaits_calm */
+        calm_ns; /* as of calm_since (history/operations/calm.h); only while engine_awaits_calm */
     bool program_ended;
     bool step_done; /* the command of ACTION_RUN_STEP is over, and the run goes on */
     bool drained;   /* after ACTION_DRAIN: nothing sends requests any more */

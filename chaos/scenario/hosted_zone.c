@@ -231,17 +231,23 @@ static uint64_t count_lots(const struct hosted_zone *zone, uint32_t set, uint64_
     return *ret_unit > 0 ? sum / *ret_unit : (uint64_t)__builtin_popcount(set);
 }
 
-/* Takes strides through the lots, so that a few consecutive users already show the weights. */
+/* The first users take one record each, so that a test's few users meet even the lightest. The
+ * others take strides through the remaining lots, and so soon show the weights. */
 static const struct route_record *pick_weighted(const struct hosted_zone *zone, uint32_t set,
                                                 uint64_t *user)
 {
-    uint64_t unit, lots = count_lots(zone, set, &unit), stride = lots * 382 / 1000;
-    while (stride > 1 && common_divisor(lots, stride) != 1)
-        stride--;
-    uint64_t lot = *user % lots * (stride > 0 ? stride : 1) % lots;
-    *user /= lots; /* or a later name would spread them in step with this one */
+    const uint64_t count = (uint64_t)__builtin_popcount(set);
+    uint64_t unit, lots = count_lots(zone, set, &unit), lot = *user % lots;
+    const bool is_first = lot < count;
+    if (!is_first) {
+        uint64_t stride = (lots - count) * 382 / 1000 + 1;
+        while (common_divisor(lots - count, stride) != 1)
+            stride--;
+        lot = (lot - count) * stride % (lots - count);
+    }
+    *user /= count; /* or a later name would spread them in step with this one */
     each_in(record, zone, set) {
-        const uint64_t own = unit > 0 ? record->weight / unit : 1;
+        const uint64_t own = is_first ? 1 : record->weight / unit - 1;
         if (lot < own)
             return record;
         lot -= own;

@@ -182,6 +182,8 @@ struct route_flaw {
  * and that the routing controls are `on`. */
 struct route_flaw route_flaw_find(const struct hosted_zone *zone, uint8_t lost, bool is_dead,
                                   uint8_t on);
+/* Finds a calculated check of the Region that stays healthy while some of its children fail. */
+struct route_flaw route_flaw_find_lenient(const struct hosted_zone *zone, uint8_t region);
 /* Returns the alarm that decides whether the Region gets users, or NULL. */
 const struct route_check *route_flaw_find_alarm(const struct hosted_zone *zone, uint8_t region);
 

@@ -10,6 +10,9 @@
 
 #define REQUEST_ID_MARK "{id}"
 /* Names the user of each of these requests to the load balancer, by a number. */
+/* From this number on, the sender's users cover all resolvers, and one of them straggles even if
+ * only a thousandth of all users do. */
+enum { REQUEST_FIRST_USER = 608 };
 #define REQUEST_USER_HEADER "x-tidemark-user"
 /* Tells the load balancer the id of each request that has an {id}. */
 #define REQUEST_OPERATION_HEADER "x-tidemark-operation"

@@ -66,13 +66,13 @@ static enum route_flaw_kind blame_unhealthy(const struct route_check *check, boo
     hosted_zone_each_check(each, zone)                                                             \
         if (checks_of(zone, record) & route_check_bit(zone, each))
 
-static struct route_flaw find_in_lost(const struct hosted_zone *zone, uint8_t lost)
+static struct route_flaw find_in_lost(const struct hosted_zone *zone, uint32_t answer, uint8_t lost)
 {
     struct route_flaw flaw = {ROUTE_FLAW_UNCHECKED, NULL, NULL};
     hosted_zone_each_record(record, zone) {
-        if (!leads_only_to(zone, record, lost))
+        if (!leads_only_to(zone, record, lost) || (answer >> (record - zone->records) & 1) == 0)
             continue;
-        flaw.record = flaw.record != NULL ? flaw.record : record;
+        flaw.record = flaw.record != NULL && flaw.record->region == lost ? flaw.record : record;
         each_check_of(each, zone, record) {
             if (blame_healthy(each, lost) != ROUTE_SOUND)
                 return (struct route_flaw){blame_healthy(each, lost), record, each};
@@ -127,12 +127,24 @@ struct route_flaw route_flaw_find(const struct hosted_zone *zone, uint8_t lost, 
             if (is_shared(each) && !each->disabled)
                 return (struct route_flaw){ROUTE_FLAW_SHARED_NAME, record, each};
         }
-    if (hosted_zone_share(zone, hosted_zone_answer(zone, passing, on), lost) == 0)
+    const uint32_t answer = hosted_zone_answer(zone, passing, on);
+    if (hosted_zone_share(zone, answer, lost) == 0)
         return (struct route_flaw){ROUTE_SOUND, NULL, NULL};
     if ((on & hosted_zone_healthy(zone, passing, on)) >> lost & 1)
-        return find_in_lost(zone, lost);
+        return find_in_lost(zone, answer, lost);
     const struct route_flaw flaw = find_in_others(zone, lost, on);
     return flaw.kind != ROUTE_SOUND ? flaw : find_blind_alias(zone, lost);
+}
+
+struct route_flaw route_flaw_find_lenient(const struct hosted_zone *zone, uint8_t region)
+{
+    hosted_zone_each_record(record, zone)
+        each_check_of(each, zone, record) {
+            if (leads_only_to(zone, record, region) &&
+                each->healthy_children < (uint64_t)__builtin_popcount(each->children))
+                return (struct route_flaw){ROUTE_FLAW_CALCULATED, record, each};
+        }
+    return (struct route_flaw){ROUTE_SOUND, NULL, NULL};
 }
 
 const struct route_check *route_flaw_find_alarm(const struct hosted_zone *zone, uint8_t region)

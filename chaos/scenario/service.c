@@ -125,7 +125,8 @@ static const struct field fields[] = {
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
      .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a "
              "ttl of 60s. template plays the records in the files of `cluster.tables`"},
-    {"name", FIELD_CUSTOM, .read = read_later, .help = "The name that users ask, if those files route several"},
+    {"name", FIELD_CUSTOM, .read = read_later,
+     .help = "The name that users ask, if those files route several"},
     {"places", FIELD_CUSTOM, .read = read_places, .schema = places_schema,
      .help = "The Region of a host, a file or a resource, if those files do not tell it"},
     {"records", FIELD_CUSTOM, .read = read_later, .schema = scenario_schema_records,

@@ -113,7 +113,7 @@ static void take_checkers_turn(struct health_check *check, uint32_t number)
     const uint8_t region =
         settings->region != ROUTE_NONE
             ? settings->region
-            : routing_choose(&instances->routing, (struct routing_user){number, ROUTE_NONE});
+            : routing_choose(&instances->routing, (struct routing_user){number, ROUTE_NONE, false});
     *checker =
         (struct health_checker){check, instances_find(&instances->config.cluster->regions[region]),
                                 .sent_ns = instances_now(instances),

@@ -202,10 +202,11 @@ static void on_request(void *context, struct relay_request *request)
     }
     note_opened(instances);
     uint8_t home = own != NULL ? (uint8_t)own->index : ROUTING_NO_HOME;
-    struct routing_user who = {request->connection, home};
+    struct routing_user who = {request->connection, home, false};
     bool of_sender =
         settings->has_sender && decimal_decode(raw_head_find(request->head, REQUEST_USER_HEADER),
                                                USER_DIGITS_MAX, &who.number);
+    who.of_sender = of_sender;
     bool is_named = of_sender || user.len > 0;
     if (is_named && !of_sender)
         who.number = XXH64(user.at, user.len, cluster->config->seed);
@@ -316,8 +317,9 @@ static void on_closed(void *context, const struct relay_result *result)
     struct instances *instances = context;
     const struct relay_request *request = result->request;
     if (request->note < NAMED_USER && (has_failed(result) || request->last))
-        routing_note_disconnect(&instances->routing,
-                                (struct routing_user){request->connection, (uint8_t)request->note});
+        routing_note_disconnect(
+            &instances->routing,
+            (struct routing_user){request->connection, (uint8_t)request->note, false});
 }
 
 static void note_trouble(struct instance_trouble *trouble, uint64_t now_ns)
@@ -366,7 +368,7 @@ static void on_ended(void *context, const struct relay_result *result)
 void instances_turn_away(struct instances *instances, uint64_t user, struct bytes line)
 {
     const uint8_t region =
-        routing_choose(&instances->routing, (struct routing_user){user, ROUTING_NO_HOME});
+        routing_choose(&instances->routing, (struct routing_user){user, ROUTING_NO_HOME, true});
     const struct relay_request request = {.note = SENDER_USER,
                                           .tag = name_request(instances, line)};
     on_ended(instances,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "chaos/history/items.h"
+#include "chaos/scenario/request_list.h"
 
 enum { HEALTHY_ABOVE_PERCENT = 18 }; /* of the checkers, as in Route 53 */
 
@@ -144,7 +145,9 @@ bool routing_is_moving(const struct routing *routing, uint8_t healthy)
 
 static uint8_t pick(const struct routing *routing, uint32_t answer, struct routing_user user)
 {
-    return hosted_zone_pick(&routing->zone, answer, user.number, user.home);
+    /* Count the sender's users from 0, because the first users meet each weighted record. */
+    return hosted_zone_pick(&routing->zone, answer,
+                            user.number - (user.of_sender ? REQUEST_FIRST_USER : 0), user.home);
 }
 
 static bool is_slowest(const struct routing *routing, uint64_t number)

@@ -17,6 +17,7 @@ struct routing_user {
     /* Any number. Consecutive ones are spread evenly over resolvers, stragglers and homes. */
     uint64_t number;
     uint8_t home; /* that it names, or ROUTING_NO_HOME */
+    bool of_sender;
 };
 
 struct routing {

@@ -42,6 +42,7 @@ enum route53_kind {
 #define ROUTE53_FIELD_MAP(X)                                                                       \
     X(NAME, RECORD, "Name", "name")                                                                \
     X(RECORD_TYPE, RECORD, "Type", "type")                                                         \
+    X(ZONE, RECORD, "HostedZoneId", "zone_id")                                                     \
     X(SET, RECORD, "SetIdentifier", "set_identifier") /* each routing policy needs one */          \
     X(FAILOVER, RECORD, "Failover", "failover_routing_policy.type")                                \
     X(LATENCY, RECORD, "Region", "latency_routing_policy.region")                                  \
@@ -153,6 +154,7 @@ struct route53_resource {
     uint32_t stack;     /* tells the evaluations of all templates apart */
     uint16_t region;    /* of that stack; may be REGION_ID_NONE */
     bool is_assumed;    /* the files do not tell in which Regions its template is deployed */
+    bool is_of_service; /* of the Serverless Framework, and read for its default Region alone */
     bool is_relative;   /* its name may lack that of its zone */
     const char *absent; /* the Condition that leaves it out; or NULL */
     const char *doubt;  /* why it is not known whether the resource exists; or NULL */

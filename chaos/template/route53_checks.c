@@ -271,8 +271,9 @@ static void add_named(struct making outer, const char *text, json_t *ids)
     static const char *const endpoints[] = {"HTTP", "HTTPS", "HTTP_STR_MATCH", "HTTPS_STR_MATCH",
                                             "TCP"};
     struct wiring *wiring = outer.wiring;
-    const struct route53_resource *route =
-        wiring_find(wiring, ROUTE53_HEALTH_CHECK, text, outer.route->region);
+    const struct route53_resource *route = wiring_find(
+        wiring, ROUTE53_HEALTH_CHECK, text,
+        outer.region != NULL ? region_id_find(bytes_text(outer.region)) : outer.route->region);
     struct making making = {wiring, route, .region = outer.region, .depth = outer.depth + 1};
     if (route == NULL) {
         wiring_refuse(wiring, outer.route,

@@ -88,27 +88,26 @@ static json_t *list_top_names(struct wiring *wiring)
     return names;
 }
 
-static const char *choose_name(struct wiring *wiring)
+/* `first` is the first record with a policy that can be played. */
+static const char *choose_name(struct wiring *wiring, const struct route53_resource *first)
 {
     struct buf list cleanup(buf_deinit) = {0};
     const char *given = json_get_text(wiring->given, "name"), *last = NULL;
-    const struct route53_resource *first = NULL;
-    route53_each(record, wiring->plans) {
-        if (is_live(record) && given != NULL && wiring_is_named(record, wiring_host(wiring, given)))
-            return name_of(wiring, record);
-        first = first == NULL && is_live(record) ? record : first;
-    }
+    const struct route53_resource *named =
+        given != NULL ? wiring_follow(wiring, first, given).routed : NULL;
+    if (named != NULL)
+        return name_of(wiring, named);
     json_t *names cleanup(json_release) = list_top_names(wiring);
     uint32_t count = 0;
     json_each_member(name, value, names)
         if (count++ < NAMES_SHOWN_MAX)
             buf_printf(&list, "%s%s", count > 1 ? ", " : "",
                        last = wiring_text(wiring, "%.200s", name));
-    if (first != NULL && (count > 1 || given != NULL))
+    if (count > 1 || given != NULL)
         wiring_refuse(
             wiring, first,
-            "the files route %s: name the one that your users ask, as in --routing name=%s",
-            buf_text(&list), last);
+            "the files route %s: name the one that your users ask with --routing name=NAME",
+            buf_text(&list));
     return last;
 }
 
@@ -142,8 +141,32 @@ static bool has_same(const struct route53_resource *a, const struct route53_reso
     return of_a == of_b || (of_a != NULL && of_b != NULL && strcasecmp(of_a, of_b) == 0);
 }
 
-/* Whether the record only repeats those that count: for IPv6, or in a further stack of a template
- * that is deployed just once. Such a template has several records of the name, or the same set. */
+static bool is_policy_of(struct wiring *wiring, const struct route53_resource *record,
+                         const char *name)
+{
+    return wiring_is_named(record, name) && strcmp(name_of(wiring, record), name) == 0 &&
+           (route53_is_routed(record) || route53_has(record, ROUTE53_SET));
+}
+
+static bool is_of_ipv6(const struct route53_resource *record)
+{
+    const char *type = record->values[ROUTE53_RECORD_TYPE].text;
+    return type != NULL && strcmp(type, "AAAA") == 0;
+}
+
+/* Route 53 routes IPv4 and IPv6 apart. Play the one whose users have fewer records and checks. */
+static bool plays_ipv6(struct wiring *wiring, const char *name)
+{
+    uint32_t counts[2] = {0};
+    route53_each(record, wiring->plans)
+        if (is_policy_of(wiring, record, name))
+            counts[is_of_ipv6(record)] += 1u + route53_has(record, ROUTE53_CHECK) +
+                                          wiring_is_true(wiring, record, ROUTE53_TARGET_HEALTH);
+    return counts[1] > 0 && (counts[0] == 0 || counts[1] < counts[0]);
+}
+
+/* Whether the record is that of a further stack of a template that is deployed just once. Such a
+ * template has several records of the name, or the same one in each Region. */
 static bool repeats(const struct route53_resource *record, const struct route53_resource **kept,
                     uint32_t count)
 {
@@ -151,10 +174,9 @@ static bool repeats(const struct route53_resource *record, const struct route53_
     for (uint32_t i = 0; i < count; i++) {
         const bool is_copy =
             strcmp(kept[i]->file, record->file) == 0 && kept[i]->stack != record->stack;
-        if (!has_same(kept[i], record, ROUTE53_RECORD_TYPE) ||
-            (is_copy && has_same(kept[i], record, ROUTE53_SET) &&
-             has_same(kept[i], record, ROUTE53_FAILOVER) &&
-             has_same(kept[i], record, ROUTE53_LATENCY)))
+        if (is_copy && has_same(kept[i], record, ROUTE53_SET) &&
+            has_same(kept[i], record, ROUTE53_FAILOVER) &&
+            has_same(kept[i], record, ROUTE53_LATENCY))
             return true;
         in_one_stack += is_copy && kept[i]->stack == kept[0]->stack;
     }
@@ -284,6 +306,11 @@ static void check_pair(struct wiring *wiring, const struct route53_resource *a, 
         json_equal(json_object_get(of_a, "region"), json_object_get(of_b, "region"));
     const bool same_role =
         json_equal(json_object_get(of_a, "failover"), json_object_get(of_b, "failover"));
+    if (a->values[ROUTE53_ZONE].text != NULL && b->values[ROUTE53_ZONE].text != NULL &&
+        !has_same(a, b, ROUTE53_ZONE))
+        wiring_refuse(wiring, b,
+                      "another record of its name is in another hosted zone, and Route 53 moves no "
+                      "user between zones: give all of them one zone");
     if (a->values[ROUTE53_SET].text != NULL && has_same(a, b, ROUTE53_SET))
         wiring_refuse(wiring, b,
                       "Route 53 refuses it, because another record of its name has the "
@@ -320,9 +347,9 @@ static void add_name(struct walk *walk, const struct route53_resource *from, con
         json_object_size(walk->names) == ROUTE_RECORDS_MAX)
         return;
     json_object_set_new_nocheck(walk->names, name, json_false());
+    const bool is_ipv6 = plays_ipv6(wiring, name);
     route53_each(record, wiring->plans) {
-        if (!wiring_is_named(record, name) || strcmp(name_of(wiring, record), name) != 0 ||
-            (!route53_is_routed(record) && !route53_has(record, ROUTE53_SET)) ||
+        if (!is_policy_of(wiring, record, name) || is_of_ipv6(record) != is_ipv6 ||
             repeats(record, kept, count))
             continue;
         if (count == ROUTE_RECORDS_MAX)
@@ -338,6 +365,10 @@ static void add_name(struct walk *walk, const struct route53_resource *from, con
             kept[0] = record;
         }
     }
+    if (count == 1 && kept[0]->is_of_service)
+        wiring_refuse(wiring, kept[0],
+                      "the files do not tell in which Regions the service is deployed: name them, "
+                      "as in --parameters AWS::Region=us-east-1,eu-west-1");
     json_t *made = json_array();
     for (uint32_t i = 0; i < count; i++) {
         json_array_append_new(made, make_record(walk, kept[i], name));
@@ -398,7 +429,7 @@ static void walk_files(struct walk *walk, json_t *service)
         refuse_lack(wiring);
     if (wiring->error.len > 0)
         return;
-    add_name(walk, first, wiring->name = choose_name(wiring));
+    add_name(walk, first, wiring->name = choose_name(wiring, first));
     const char *given = json_get_text(wiring->given, "ttl");
     if (given == NULL && walk->ttl >= 0)
         json_object_set_new(service, "ttl", json_sprintf("%.15gs", walk->ttl));

@@ -9,6 +9,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/template/route53.h"
 #include "chaos/template/template_internal.h"
+#include "chaos/template/unread.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
@@ -138,7 +139,10 @@ static bool refer(const struct template_scope *given, const char *name, struct b
     const struct route53_type *type = type_of(resource);
     if (strncmp(attribute, "Outputs.", 8) == 0 || *attribute == '/')
         return import(given, attribute, to);
-    if (resource == NULL && strncmp(id, "Serverless", 10) == 0)
+    const bool is_generated =
+        resource == NULL && given->of_service && strcmp(id, "ApiGatewayRestApi") == 0;
+    if (resource == NULL && (strncmp(id, "Serverless", 10) == 0 || is_generated ||
+                             (given->of_service && strcmp(id, "HttpApi") == 0)))
         type = route53_find_type("AWS::Serverless::Api");
     else if (resource == NULL && strstr(attribute, "Url") == NULL) /* SAM makes FUNCTIONUrl */
         return false;
@@ -153,7 +157,7 @@ static bool refer(const struct template_scope *given, const char *name, struct b
         own = find_own_name(stack->own, resource);
     if (strcmp(attribute, "DistributionDomainName") == 0)
         type = route53_find_type("AWS::CloudFront::Distribution");
-    const bool is_rest = strcmp(id, ROUTE53_IMPLICIT_API) == 0 ||
+    const bool is_rest = is_generated || strcmp(id, ROUTE53_IMPLICIT_API) == 0 ||
                          has_type(resource, "AWS::Serverless::Api") ||
                          has_type(resource, "AWS::ApiGateway::RestApi");
     char *label cleanup(text_release) =
@@ -285,6 +289,29 @@ static void add_globals(struct stack *stack, const struct node *globals)
     add_domain(stack, route, node_find(globals, "HttpApi"));
 }
 
+static bool is_plugins_routing(const struct node *node)
+{
+    return node->key != NULL && strcmp(node->key, "routingPolicy") == 0 &&
+           !node_has_text(node, "simple");
+}
+
+/* Adds what the Serverless Framework makes beside the template: its stage, and a plugin's record.
+ */
+static void add_service(struct stack *stack)
+{
+    const struct node *plugins = node_find(stack->scope.root, UNREAD_PLUGINS);
+    struct route53_resource route = stack->common;
+    route.name = "custom";
+    route.line = stack->scope.root->line;
+    route.doubt = "Tidemark does not play the routingPolicy of a plugin";
+    if (plugins != NULL && template_holds(plugins, is_plugins_routing))
+        route53_add(stack->scope.plans, &route);
+    route.kind = ROUTE53_STAGE;
+    route.doubt = NULL;
+    route.values[ROUTE53_STAGE_NAME].text = stack->scope.stage;
+    route53_add(stack->scope.plans, &route);
+}
+
 /* Has steps and memory of its own, so that the limits of tables and resources stay theirs. */
 static void read_stack(const struct template_scope *of_tables, struct route53_resource common)
 {
@@ -311,6 +338,8 @@ static void read_stack(const struct template_scope *of_tables, struct route53_re
             route53_add(of_tables->plans, &loop);
     }
     add_globals(&stack, node_find(of_tables->root, "Globals"));
+    if (of_tables->of_service)
+        add_service(&stack);
     if (routes->exports != NULL)
         add_exports(&stack, resources);
     routes->steps = stack.scope.steps;
@@ -335,6 +364,8 @@ void route53_read_template(const struct template_scope *of_tables, const char *f
     const uint16_t placed = region_id_find(bytes_text(place));
     struct route53_resource common = {
         .file = file,
+        .is_of_service =
+            of_tables->of_service && of_tables->given_region == NULL && placed == REGION_ID_NONE,
         .region = placed != REGION_ID_NONE ? placed : of_tables->region,
         .is_assumed = placed == REGION_ID_NONE && of_tables->given_region == NULL &&
                       of_tables->stack_region == NULL};

@@ -267,6 +267,7 @@ static void read_provider(struct reader *reader, struct service *service)
         copy_value(service, provider, parameters, parameters->parent == written);
         scope->stack_parameters = provider->first;
     }
+    scope->stage = service_text(service, "${sls:stage}");
     scope->stack_name = service_text(service, service_find_setting(service, "stackName") != NULL
                                                   ? "${self:provider.stackName}"
                                                   : "${self:service}-${sls:stage}");

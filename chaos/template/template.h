@@ -37,6 +37,7 @@ struct template_scope {
     bool used_region;          /* AWS::Region has been evaluated since this was cleared */
     bool named_stack;          /* stack_name has been used */
     const char *stack_name;    /* AWS::StackName likewise */
+    const char *stage;         /* of the Serverless Framework; may be NULL */
     const struct node *stack_parameters; /* of ParameterKey and ParameterValue; may be NULL */
     uint32_t depth, steps;
     const struct node *failed; /* the value that could not be evaluated last */

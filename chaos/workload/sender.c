@@ -18,9 +18,6 @@
 enum {
     /* One more than the resolvers of routing.h. It is a prime, so each user sends each request. */
     USERS = 17,
-    /* From this number on, the users cover all resolvers, and one of them straggles even if only
-     * a thousandth of all users do. */
-    FIRST_USER = 608,
     ROUND_REQUESTS_MAX = 32,
     IDLE_MS_MAX = 1000, /* less than any common server keeps an idle connection */
     OWN_HEADERS_MAX = 5
@@ -102,9 +99,9 @@ static void send_request(struct sender *sender, uint64_t number)
     for (uint32_t i = 0; i < call.header_count; i++)
         parts[i + 2] = &headers[i].value;
     fill_parts(sender, number, parts, call.header_count + 2);
-    headers[call.header_count++] =
-        (struct http_header){bytes_literal(REQUEST_USER_HEADER),
-                             bytes_make(user, decimal_encode(user, FIRST_USER + number % USERS))};
+    headers[call.header_count++] = (struct http_header){
+        bytes_literal(REQUEST_USER_HEADER),
+        bytes_make(user, decimal_encode(user, REQUEST_FIRST_USER + number % USERS))};
     add_default(list, "user-agent", "tidemark", headers, &call.header_count);
     add_default(list, "accept", "*/*", headers, &call.header_count);
     if (call.body.len > 0)
@@ -122,7 +119,7 @@ static void turn_away(struct sender *sender, uint64_t number)
     buf_append_bytes(&line, request.method);
     buf_append_u8(&line, ' ');
     buf_append_bytes(&line, request.path);
-    sender->config.turned_away(sender->config.context, FIRST_USER + number % USERS,
+    sender->config.turned_away(sender->config.context, REQUEST_FIRST_USER + number % USERS,
                                buf_view(&line));
 }
 

@@ -154,6 +154,21 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
                    by_chance);
 }
 
+/* Each Region has records and checks of its own, so one Region's outage says nothing of theirs. */
+static void add_other_regions(struct comparison *comparison, const struct scenario *scenario)
+{
+    const struct hosted_zone *zone = scenario->service.zone;
+    const uint8_t on = scenario->service.regions & (uint8_t)~scenario->service.off;
+    for (uint8_t i = 0; zone != NULL && i < scenario->cluster.data_count; i++) {
+        const char *name = scenario->cluster.region[i].name;
+        char *text cleanup(text_release) =
+            text_new("%s has users too, and did not fail. Drill it with --lose %s.", name, name);
+        if (!json_has_text(comparison->settings, "lose", name) &&
+            hosted_zone_share(zone, hosted_zone_answer(zone, UINT32_MAX, on), i) > 0)
+            overview_add(&comparison->untested, "plain", "Not tested", text);
+    }
+}
+
 void comparison_add_tested(struct comparison *comparison, const struct comparison_plan *plan)
 {
     const struct scenario *scenario = plan->scenario;
@@ -161,6 +176,7 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
     buf_append_text(&text, "A local rehearsal, not run on AWS. It tests only DynamoDB.");
     buf_append_text(&text, scenario->cluster.sandbox ? "" : " It ran without the sandbox.");
     add_line(comparison, "Scope", &text);
+    add_other_regions(comparison, scenario);
     append_service(scenario, &text);
     add_line(comparison, "Service", &text);
     append_command(scenario->workload.exec, &text);

@@ -138,6 +138,9 @@ static bool add_flaw(const struct causes *causes)
         flaw = route_flaw_find(service->zone, causes->lost, seen->died, on);
     else if (service->policy == SERVICE_MANUAL && (on >> causes->lost & 1 || on == 0))
         flaw.kind = ROUTE_FLAW_CONTROL;
+    if (flaw.kind == ROUTE_SOUND && service->zone != NULL && seen->passed_again &&
+        seen->unhealthy_ns == 0)
+        flaw = route_flaw_find_lenient(service->zone, causes->lost);
     if (flaw.kind == ROUTE_FLAW_CONTROL && has_runbook(causes->outcome->scenario))
         add_runbook(causes, flaw);
     else if (flaw.kind != ROUTE_SOUND)

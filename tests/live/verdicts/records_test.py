@@ -120,6 +120,18 @@ class Checks(Case):
                          [PASS, EUROPE, "template", "20s"])
         self.assertGreater(done.summary["rows"][0]["figures"]["failed_operations"], 0)
 
+    def test_a_light_record_without_a_check_fails(self):
+        template = plain_template("api")
+        records = {name: template["Resources"][name]["Properties"] for name in ("Usaapi", "Europeapi")}
+        for record in records.values():
+            record["Weight"] = 200 + len(record.pop("Failover"))
+        canary = records["Usaapi"] | {"Weight": 1, "SetIdentifier": "canary"}
+        del canary["HealthCheckId"]
+        template["Resources"]["Canary"] = {"Type": "AWS::Route53::RecordSet", "Properties": canary}
+        done = self.drill("out", "--tables", self.save("t.json", template), "--routing", FAST, "--lose", USA,
+                          "--rate", "50", "--rto", "3s", length="5s")
+        self.assertRegex(notes.one(done.report, "cause_route_unchecked")["record"], "^Canary")
+
     def test_a_green_check_is_told_before_the_run_ends(self):
         files = self.save("t.json", plain_template("api", ResourcePath="/status/200"))
         done = self.drill("out", "--tables", files, "--routing", FAST, outage="errors", length="7s")
@@ -128,17 +140,18 @@ class Checks(Case):
 
 
 class Metrics(Case):
-    def test_an_alarm_on_5xx_moves_users_and_one_without_data_sends_them_back(self):
-        def play(missing):
+    def test_an_alarm_without_data_moves_users_or_sends_them_back(self):
+        def play(missing, outage):
             check = {"id": "alarm", "type": "alarm", "region": USA, "namespace": "AWS/ApiGateway", "metric": "5XXError",
-                     "limit": 1, "period": "500ms", "missing": missing}
+                     "limit": 1, "period": "400ms", "missing": missing}
             records = [{"id": "a", "failover": "primary", "region": USA, "checks": ["alarm"]},
                        {"id": "b", "failover": "secondary", "region": EUROPE}]
             file = self.save(f"{missing}.json", {"service": {"exec": SERVICE, "ttl": "200ms", "records": records,
                                                              "checks": [check]}})
-            return self.drill(missing, "--cluster", file, "--rto", "3s", outage="errors", length="6s")
+            return self.drill(missing, "--cluster", file, "--rate", "20", "--rto", "4s" if outage == "crash" else "2s",
+                              outage=outage, length="5s")
         with ThreadPoolExecutor() as pool:
-            kept, relapsed = pool.map(play, ("breaching", "notBreaching"))
+            kept, relapsed = pool.map(play, ("breaching", "notBreaching"), ("crash", "errors"))
         self.assertEqual(kept.returncode, PASS)
         notes.one(relapsed.report, "cause_alarm_relapse", check="alarm")
 

@@ -142,6 +142,9 @@ static void a_few_users_already_show_the_weights(void **state)
         in_europe +=
             hosted_zone_pick(zone, hosted_zone_answer(zone, UINT32_MAX, ALL), user, ROUTE_NONE);
     assert_in_range(in_europe, 4, 6);
+    zone = read_service(WEIGHTS("255", "255", "1"), &arena).zone;
+    assert_int_equal(
+        hosted_zone_pick(zone, hosted_zone_answer(zone, UINT32_MAX, ALL), 2, ROUTE_NONE), 2);
 }
 
 static void the_primary_is_the_first_or_the_heaviest(void **state)
@@ -201,6 +204,29 @@ static void each_miswiring_is_found(void **state)
         assert_string_equal(flaw.check != NULL ? flaw.check->id : "",
                             cases[i].check != NULL ? cases[i].check : "");
     }
+}
+
+static void the_cause_is_the_record_that_keeps_the_users(void **state)
+{
+    (void)state;
+    struct arena arena cleanup(arena_deinit) = {0};
+    const struct hosted_zone *zone =
+        read_service(
+            ZONE(OWN_CHECKS,
+                 "{id: alias, failover: primary, alias: w, evaluate_target_health: true}," TO(
+                     EU, "failover: secondary",
+                     "") "," TO(US, "name: w, weight: 9",
+                                "us") ", {id: canary, name: w, weight: 1, region: " US "}"),
+            &arena)
+            .zone;
+    assert_string_equal(route_flaw_find(zone, 0, false, ALL).record->id, "canary");
+    assert_int_equal(
+        route_flaw_find_lenient(read_service(WITH(CALCULATED("us, ap", "2")), &arena).zone, 0).kind,
+        ROUTE_SOUND);
+    assert_string_equal(
+        route_flaw_find_lenient(read_service(WITH(CALCULATED("us, ap", "1")), &arena).zone, 0)
+            .check->id,
+        "x");
 }
 
 #define ALARM(more)                                                                                \
@@ -271,6 +297,7 @@ int main(void)
         cmocka_unit_test(a_few_users_already_show_the_weights),
         cmocka_unit_test(the_primary_is_the_first_or_the_heaviest),
         cmocka_unit_test(each_miswiring_is_found),
+        cmocka_unit_test(the_cause_is_the_record_that_keeps_the_users),
         cmocka_unit_test(an_outage_outlasts_the_slowest_check_and_a_relapse),
         cmocka_unit_test(what_cannot_be_played_is_refused),
     };

@@ -37,7 +37,7 @@ static void checks_follow_their_metrics(void **state)
         double threshold;
         uint64_t minutes, periods;
         const char *missing;
-        enum route_without_data without_data;
+        uint8_t without_data;
         const char *traffic, *passing;
     } cases[] = {
         {GATEWAY, "5XXError", "Sum", 5, 1, 1, "missing", ROUTE_KEEPS_STATE, ".eu..", "+--++"},

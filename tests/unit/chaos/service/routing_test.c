@@ -19,7 +19,7 @@ static const struct service_settings usual = {
 
 static struct routing_user user_of(uint64_t number)
 {
-    return (struct routing_user){number, ROUTING_NO_HOME};
+    return (struct routing_user){number, ROUTING_NO_HOME, false};
 }
 
 static uint32_t users_in(const struct routing *routing, uint8_t region)
@@ -284,12 +284,12 @@ static void absent_users_return_in_order_and_by_their_homes(void **state)
     struct routing routing;
     routing_init(&routing, &usual);
     for (uint64_t number = 0; number <= ROUTING_ABSENT_MAX; number++)
-        routing_note_disconnect(&routing, (struct routing_user){number, number == 7});
+        routing_note_disconnect(&routing, (struct routing_user){number, number == 7, false});
     assert_int_equal(routing_connect(&routing, user_of(5000)), 5000);
-    assert_int_equal(routing_connect(&routing, (struct routing_user){5001, 1}), 7);
-    assert_int_equal(routing_connect(&routing, (struct routing_user){5002, 1}), 5002);
-    assert_int_equal(routing_connect(&routing, (struct routing_user){5003, 0}), 1);
-    assert_int_equal(routing_connect(&routing, (struct routing_user){5004, 0}), 2);
+    assert_int_equal(routing_connect(&routing, (struct routing_user){5001, 1, false}), 7);
+    assert_int_equal(routing_connect(&routing, (struct routing_user){5002, 1, false}), 5002);
+    assert_int_equal(routing_connect(&routing, (struct routing_user){5003, 0, false}), 1);
+    assert_int_equal(routing_connect(&routing, (struct routing_user){5004, 0, false}), 2);
 }
 
 int main(void)

@@ -8,7 +8,7 @@
 
 #include <cmocka.h>
 
-#include "chaos/checker/recovery/calm.h"
+#include "chaos/history/operations/calm.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 
-#include "chaos/checker/recovery/calm.h"
+#include "chaos/history/operations/calm.h"
 
 #include "chaos/history/operations/naming.h"
 #include "conflict/base/alloc.h"

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-#ifndef CHECKER_RECOVERY_CALM_H
-#define CHECKER_RECOVERY_CALM_H
+#ifndef HISTORY_OPERATIONS_CALM_H
+#define HISTORY_OPERATIONS_CALM_H
 
 /* Tells a run since when its users have had no trouble, so that it need not prolong an outage. No
  * verdict rests on this, and in doubt the users are not calm.

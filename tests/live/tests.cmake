@@ -113,7 +113,8 @@ live_test(verdicts/drill_requests_schedule asan RUN verdicts/drill_requests Sche
 live_test(verdicts/drill_routing features asan RUN verdicts/drill_routing Lengths)
 live_test(verdicts/drill_routing_times asan RUN verdicts/drill_routing Scaled)
 live_test(verdicts/records features asan RUN verdicts/records Miswired.test_templates Metrics)
-live_test(verdicts/records_more release RUN verdicts/records Miswired.test_the_cdk Miswired.test_terraform Checks Runbook)
+live_test(verdicts/records_more release
+          RUN verdicts/records Miswired.test_the_cdk Miswired.test_terraform Checks Runbook)
 live_test(verdicts/drill_routing_as_on_aws release RUN verdicts/drill_routing AsOnAws)
 live_test(verdicts/styles features asan)
 live_test(verdicts/styles_more release RUN verdicts/styles --seeds 60)

@@ -9,6 +9,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/mask.h"
+#include "chaos/base/text/text.h"
 #include "chaos/run/run.h"
 #include "chaos/scenario/hosted_zone.h"
 #include "conflict/base/alloc.h"

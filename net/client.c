@@ -249,6 +249,7 @@ struct client_request *client_send(struct client *client, const struct client_ca
     request->own_connection = call->own_connection;
     request->connect_only = call->connect_only;
     request->status_only = call->status_only;
+    request->drops_headers = call->drops_headers;
     request->drops_body = call->drops_body;
     request->deadline_ms = call->timeout_ms ? client_now_ms(client) + call->timeout_ms : UINT64_MAX;
     request->lent = call->lends_body ? call->body : BYTES_NONE;

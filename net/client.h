@@ -30,6 +30,8 @@ struct client_config {
     struct socket_source *sockets; /* NULL: the server is in our own network */
 };
 
+#define CLIENT_ANSWER_TOO_LONG "the answer is too long" /* the failure beyond answer_bytes_max */
+
 struct http_answer {     /* borrowed for the callback */
     int status;          /* 0: no answer; `failure` says why */
     const char *failure; /* NULL on success */
@@ -62,7 +64,7 @@ struct client_call {
     bool own_connection; /* which is closed after the answer */
     bool connect_only;   /* nothing is sent; the status is 200 if the port accepts */
     bool status_only;    /* done comes after the answer's head, without headers or body */
-    bool drops_body;     /* the answer is read to its end, but only its status is kept */
+    bool drops_headers, drops_body; /* the answer is read to its end, but that part is not kept */
 };
 /* Copies all it needs, but a lent body. done comes exactly once, never from within this call. A
  * request that met a kept-alive connection closed by the other side before any byte of an answer is

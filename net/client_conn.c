@@ -93,7 +93,7 @@ static int piece_of_head(struct client_conn *conn, const char *at, size_t len)
  * they meet no limit but the parser's. */
 static bool keeps_headers(const struct client_conn *conn)
 {
-    return !conn->head_done && !conn->request->status_only && !conn->request->drops_body;
+    return !conn->head_done && !conn->request->status_only && !conn->request->drops_headers;
 }
 
 static int name_piece(struct http_parser *parser, const char *at, size_t len)
@@ -148,7 +148,7 @@ static int body_piece(struct http_parser *parser, const char *at, size_t len)
     if (conn->request->drops_body)
         return 0;
     if (conn->body.len + len > conn->client->config.answer_bytes_max) {
-        conn->failure = "the answer is too long";
+        conn->failure = CLIENT_ANSWER_TOO_LONG;
         return -1;
     }
     buf_append(&conn->body, at, len);

@@ -20,7 +20,8 @@ struct client_request {
     struct buf bytes;         /* the whole request: it may have to be sent twice */
     struct bytes lent;        /* its body, if that is not in `bytes` */
     uint64_t deadline_ms;     /* UINT64_MAX: none */
-    bool is_head, retried, once, own_connection, connect_only, status_only, drops_body;
+    bool is_head, retried, once, own_connection, connect_only, status_only;
+    bool drops_headers, drops_body;
     bool sent, timed_out; /* see http_answer */
     const char *failure;
     void (*done)(void *context, const struct http_answer *answer);

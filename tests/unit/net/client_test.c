@@ -210,8 +210,9 @@ static void test_unwanted_headers_have_no_limit_of_count(void **state)
         buf_append_text(&text, "a: b\r\n");
     buf_append_text(&text, "content-length: 0\r\n\r\n");
     const char *const script[] = {buf_text(&text), buf_text(&text)};
-    const struct client_call calls[] = {{.method = bytes_literal("GET"), .status_only = true},
-                                        {.method = bytes_literal("GET"), .drops_body = true}};
+    const struct client_call calls[] = {
+        {.method = bytes_literal("GET"), .status_only = true},
+        {.method = bytes_literal("GET"), .drops_headers = true, .drops_body = true}};
     struct fixture f;
     start(&f, script, &(struct client_config){.connections_max = 1});
     for (uint32_t i = 0; i < array_len(calls); i++)

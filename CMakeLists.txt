@@ -171,7 +171,7 @@ tm_library(report DIRS chaos/report chaos/report/summary chaos/report/html chaos
 tm_embed(report page_style COMPACT FILES chaos/report/html/page.css)
 tm_embed(report page_script COMPACT FILES chaos/report/html/page.js)
 tm_library(explore DIRS chaos/explore LINKS report)
-tm_library(workload DIRS chaos/workload LINKS os check scenario)
+tm_library(workload DIRS chaos/workload LINKS os check journal operations scenario)
 set(cluster_rooms proxy config status render)
 list(TRANSFORM cluster_rooms PREPEND chaos/cluster/)
 tm_library(cluster DIRS ${cluster_rooms} chaos/cluster LINKS os access template report)

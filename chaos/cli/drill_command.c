@@ -125,9 +125,10 @@ static bool check_judged(const struct drill_arguments *arguments, enum scenario_
 static bool check_thresholds(const struct drill_arguments *arguments, const struct config *config)
 {
     const struct drill_plan *plan = &arguments->plan;
-    if (plan->requests != NULL && config->service.settings.regions == 0)
+    if (drill_has_sender(plan) && config->service.settings.regions == 0)
         return drill_refuse(REFUSAL_NO_SERVICE,
-                            "requests need a service: add --service, or `service` to the file");
+                            "%s need a service: add --service, or `service` to the file",
+                            plan->requests != NULL ? "requests" : "journeys");
     if (plan->routed && json_object_size(config->homes) == 0)
         return drill_refuse(REFUSAL_NO_HOME_RULES, "--routed needs home rules: add --cluster FILE");
     for (uint32_t i = 0; i < plan->thresholds.count; i++) {
@@ -192,6 +193,7 @@ static void set_values_aside(struct drill_arguments *arguments)
     json_object_set_new(plan->parts, "env",
                         named_values_split(pairs, false, of_file, plan->values));
     plan->header_names = named_values_split(plan->headers, true, of_file, plan->values);
+    plan->written_journeys = drill_write_journeys(plan);
     if (plan->file != NULL && json_object_size(plan->values) > 0)
         plan->values_from = text_json_new(plan->file);
 }

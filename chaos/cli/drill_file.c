@@ -14,6 +14,7 @@
 
 #define PROGRAM_KEY "exec"
 #define RUNBOOK_KEY "runbook"
+#define JOURNEYS_KEY "journeys"
 
 struct section_reader {
     struct reader reader;
@@ -64,8 +65,8 @@ static const struct option_row *find_row(const char *key, struct arena *arena)
 
 static void refuse_key(struct reader *reader, const struct node *node)
 {
-    const char *keys[OPTION_ROWS_MAX] = {PROGRAM_KEY, RUNBOOK_KEY};
-    uint32_t count = 2;
+    const char *keys[OPTION_ROWS_MAX] = {PROGRAM_KEY, RUNBOOK_KEY, JOURNEYS_KEY};
+    uint32_t count = 3;
     for (const struct option_row *row = drill_options; row->help != NULL; row++) {
         keys[count] = key_of(row, reader->arena);
         count += keys[count] != NULL;
@@ -202,6 +203,22 @@ static void read_runbook(struct section_reader *section, const struct node *map)
     }
 }
 
+/* Users on the command line replace those of the file. */
+static void read_journeys(struct section_reader *section, const struct node *node)
+{
+    struct scenario_workload workload = {0};
+    scenario_read_journeys(&section->reader, node, &workload);
+    if (workload.journeys.count == 0 || section->has_program || section->has_requests)
+        return;
+    section->arguments->plan.journeys = workload.journeys;
+    struct scenario_journey *journey = workload.journeys.at;
+    for (const struct node *list = node->first; list != NULL; list = list->next, journey++)
+        for (const struct node *at = list->first; at != NULL; at = at->next)
+            if (journey->steps[at->index].request != NULL)
+                journey->steps[at->index].request =
+                    place_body(&section->reader, node_find(at, "request"));
+}
+
 /* ---- The section ---- */
 
 static bool read_section(struct drill_arguments *arguments, struct buf *error)
@@ -218,9 +235,10 @@ static bool read_section(struct drill_arguments *arguments, struct buf *error)
     if (!reader_wants(&section.reader, file->section, NODE_MAP, "lines such as 'rto: 60s'"))
         return false;
     for (const struct node *at = file->section->first; at != NULL; at = at->next)
-        (strcmp(at->key, PROGRAM_KEY) == 0   ? read_program
-         : strcmp(at->key, RUNBOOK_KEY) == 0 ? read_runbook
-                                             : read_option)(&section, at);
+        (strcmp(at->key, PROGRAM_KEY) == 0    ? read_program
+         : strcmp(at->key, RUNBOOK_KEY) == 0  ? read_runbook
+         : strcmp(at->key, JOURNEYS_KEY) == 0 ? read_journeys
+                                              : read_option)(&section, at);
     return section.reader.errors == 0;
 }
 
@@ -238,7 +256,8 @@ static bool check_top_level(struct drill_arguments *arguments, const struct node
         key.line = at->key_line;
         if (is_top_level(at->key))
             continue;
-        if (find_row(at->key, &file->arena) != NULL || strcmp(at->key, RUNBOOK_KEY) == 0)
+        if (find_row(at->key, &file->arena) != NULL || strcmp(at->key, RUNBOOK_KEY) == 0 ||
+            strcmp(at->key, JOURNEYS_KEY) == 0)
             reader_fail(&reader, &key, "move this key into the section `drill`");
         else if (lacks_users && field_nearest(at->key, (const char *[]){"drill"}, 1) != NULL)
             reader_fail(&reader, &key, "there is no such key: did you mean 'drill'?");
@@ -258,8 +277,9 @@ bool drill_file_read(struct drill_arguments *arguments)
                  document_parse(&file->arena, path, buf_view(&file->text),
                                 DOCUMENT_FULL | DOCUMENT_MAY_BE_EMPTY, documents, &count, &error));
     file->section = good && count > 0 ? node_find(documents[0], "drill") : NULL;
-    if (!good && file->text.len > 0 && strstr(buf_text(&file->text), "requests:") != NULL)
-        buf_append_text(&error, "If a request has a JSON body, put it all in single quotes.\n");
+    if (!good && file->text.len > 0 && strstr(buf_text(&file->text), "request") != NULL)
+        buf_append_text(&error,
+                        "If a request or a header has braces, put it all in single quotes.\n");
     if (good && (count == 0 || check_top_level(arguments, documents[0], &error)) &&
         (file->section == NULL || read_section(arguments, &error)))
         return true;

@@ -96,7 +96,7 @@ const struct option_row drill_options[] = {
     {CONFIG_HEALTH_OPTION, MEMBER(health)},
     {"header", "'NAME: VALUE'", "Add this header to each --request; repeatable",
      MEMBER(plan.headers), .key = "headers"},
-    {"rate", "N", "Send N requests a second, whether or not earlier ones have ended (default: 10)",
+    {"rate", "N", "Begin N requests or journeys a second, whether or not earlier ones have ended (default: 10)",
      MEMBER(plan.rate)},
     {"setup", "COMMAND", "A shell command that runs before the service starts, such as one that "
      "seeds the tables", MEMBER(plan.setup)},
@@ -252,18 +252,28 @@ static bool read_waivers(struct drill_arguments *arguments, struct buf *error)
 
 static bool check_requests(const struct drill_plan *plan, struct buf *error)
 {
-    struct request_list list cleanup(request_list_deinit) = {0};
+    struct request_list list cleanup(request_list_deinit) = {.has_journeys =
+                                                                 plan->journeys.count > 0};
     struct buf reason cleanup(buf_deinit) = {0};
     double rate = REQUEST_RATE_DEFAULT;
     json_each(header, plan->headers)
         if (!request_list_add_header(&list, json_string_value(header), &reason))
             return text_fail(error, "--header: %s", buf_text(&reason));
     json_each(request, plan->requests)
-        if (!request_list_add(&list, json_string_value(request), true, &reason))
+        if (!request_list_add(&list, json_string_value(request), &reason))
             return text_fail(error, "--request: %s", buf_text(&reason));
-    return ((plan->rate == NULL || value_frequency(bytes_text(plan->rate), &rate)) && rate >= 1 &&
-            rate <= REQUEST_RATE_MAX) ||
-           text_fail(error, "--rate: expected from 1 to %d requests a second", REQUEST_RATE_MAX);
+    for (uint32_t i = 0; i < plan->journeys.count; i++) {
+        const struct scenario_step *wrong =
+            request_list_add_journey(&list, &plan->journeys.at[i], &reason);
+        if (wrong != NULL)
+            return text_fail(error, "%s:%u: %s", plan->file, wrong->line, buf_text(&reason));
+    }
+    if ((plan->rate != NULL && !value_frequency(bytes_text(plan->rate), &rate)) || rate < 1 ||
+        rate > REQUEST_RATE_MAX)
+        return text_fail(error, "--rate: expected from 1 to %d requests a second",
+                         REQUEST_RATE_MAX);
+    return request_check_rate(plan->journeys, rate, &reason) ||
+           text_fail(error, "--rate: %s", buf_text(&reason));
 }
 
 static bool check_runbook(struct drill_plan *plan, struct buf *error)
@@ -367,9 +377,9 @@ static bool refuse_usage(const struct drill_plan *plan)
 static bool check_usage(const struct drill_plan *plan)
 {
     bool has_program = json_array_size(plan->program) > 0;
-    if (!has_program && plan->requests == NULL)
+    if (!has_program && !drill_has_sender(plan))
         return refuse_usage(plan);
-    if (has_program && plan->requests != NULL)
+    if (has_program && drill_has_sender(plan))
         return drill_refuse(REFUSAL_CONFLICTING_OPTIONS,
                             "the requests take the place of a program: leave out one of them");
     if (has_program && (plan->headers != NULL || plan->rate != NULL))
@@ -435,7 +445,7 @@ void drill_arguments_deinit(struct drill_arguments *arguments)
                              plan->only_tables,   plan->table_names,    arguments->thresholds,
                              arguments->services, arguments->variables, plan->check_words,
                              plan->header_names,  plan->values_from,    plan->values,
-                             plan->setup_words,   arguments->waivers};
+                             plan->setup_words,   arguments->waivers,   plan->written_journeys};
     for (size_t i = 0; i < array_len(owned); i++)
         json_decref(owned[i]);
     free(arguments->outage_names);

@@ -4036,9 +4036,10 @@ components:
                   required: [result, text]
                   properties:
                     result: {type: string, enum: [failed, unknown], description: Without a waiver.}
-                    subject: {type: string, description: "Its table, operation's name or function."}
+                    subject: {type: string, description: "Its table, operation's name, journey or function."}
                     count: {type: integer, description: "Of the writes, operations or changes."}
-                    text: {type: string, description: One sentence.}
+                    text: {type: string, description: "One sentence, and then the steps of one such journey."}
+                    cause: {type: string, enum: [stale_read, local_state, one_region], description: "Of `responses`: the example missed its own write, changed Region without that, or stayed in one."}
                     waiver: {type: string, description: "The waiver that covers it, without its outage."}
         not_tested: {type: array, items: {type: string}, description: The codes of the notes on what the run has not tested.}
         check: {type: [string, "null"], description: "Of a finding, its check. Null if it is about the run itself."}

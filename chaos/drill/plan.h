@@ -13,8 +13,6 @@
 /* Prints a refusal, and is false. A function that fills `error` leaves the code to its caller. */
 #define drill_refuse(refusal, ...) (terminal_refuse(refusal, __VA_ARGS__), false)
 
-enum { DRILL_RETURNED_MS = 15000 }; /* for which a run goes on after its last user is back */
-
 struct drill_runbook {
     const char *failover, *failback; /* commands; each may be NULL */
     const char *delay, *timeout;
@@ -25,6 +23,7 @@ struct drill_times {
     struct phrase down, after; /* the second counts from the end of a runbook's failback */
     uint64_t overtime_ms;      /* by which an outage runs on while users have not recovered */
     uint64_t early_ms;         /* by which the last phase is shorter if users are back at once */
+    uint64_t returned_ms;      /* for which a run goes on after its last user is back */
 };
 
 /* Times are checked texts, such as "5s". */
@@ -56,13 +55,23 @@ struct drill_plan {
     json_t *tables;             /* that the thresholds are about, where they can be; NULL: all */
     json_t *program;            /* its words; none if there are requests */
     json_t *requests, *headers; /* may be NULL */
-    const char *rate;           /* may be NULL */
+    struct scenario_journeys journeys;
+    const char *rate; /* may be NULL */
     /* A scenario has only names. Its `env` is in `parts`. */
-    json_t *header_names, *values_from; /* may be NULL */
-    json_t *values;                     /* named_values.h */
+    json_t *header_names, *written_journeys, *values_from; /* may be NULL */
+    json_t *values;                                        /* named_values.h */
 };
 
-/* scenario.c. The text is JSON, so no word of the user's can be read as syntax. */
+/* Whether Tidemark plays the users itself. */
+static inline bool drill_has_sender(const struct drill_plan *plan)
+{
+    return plan->requests != NULL || plan->journeys.count > 0;
+}
+
+/* scenario.c. Returns the journeys as a scenario has them, or NULL. Their headers' values go into
+ * plan->values. */
+json_t *drill_write_journeys(const struct drill_plan *plan);
+/* The text is JSON, so no word of the user's can be read as syntax. */
 void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
                           uint64_t seed, struct buf *to);
 /* Returns the length of that scenario's phases, without the wait for the program, and if the users

@@ -7,13 +7,14 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/run/named_values.h"
 #include "chaos/scenario/engine.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/region_id.h"
 
 enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120, UNTIL_LEAST_MS = 100 };
-#define COLD_START_MAX "15s" /* for which the outage waits */
+enum { COLD_START_MAX_MS = 15000 }; /* for which the outage waits */
 
 static bool has_strong(const struct drill_plan *plan)
 {
@@ -108,6 +109,11 @@ static json_t *time_of(uint64_t ms)
     return json_sprintf("%.15gs", (double)ms / 1e3);
 }
 
+static uint64_t journey_wait_ms(const struct drill_plan *plan)
+{
+    return scenario_longest_wait_ns(plan->journeys) / (ENGINE_SECOND_NS / 1000);
+}
+
 /* Nobody would leave a Region that still serves all its tables. */
 static struct drill_runbook runbook_of(const struct drill_plan *plan,
                                        const struct drill_outage *outage)
@@ -120,7 +126,9 @@ uint64_t drill_length_ns(const struct drill_plan *plan, const struct drill_outag
 {
     const struct drill_runbook runbook = runbook_of(plan, outage);
     const bool waits = runbook.failback != NULL && *plan->times.after.text != 0;
-    return (drill_ms_of(plan->before) + drill_ms_of(plan->down) + drill_ms_of(plan->after) +
+    const uint64_t before_ms = drill_ms_of(plan->before);
+    return ((before_ms > journey_wait_ms(plan) ? before_ms : journey_wait_ms(plan)) +
+            drill_ms_of(plan->down) + drill_ms_of(plan->after) +
             (waits ? drill_ms_of(runbook.delay) : 0) +
             (outage->earlier_fault != NULL ? EARLIER_S * 1000 : 0)) *
            (ENGINE_SECOND_NS / 1000);
@@ -146,11 +154,12 @@ static json_t *before_of(const struct drill_plan *plan, uint64_t seed)
 }
 
 /* Returns the condition that delays the outage, or NULL. A cold start that reached into the outage
- * would count as its failover time. */
+ * would count as its failover time, and a journey must first show what it usually stores. */
 static json_t *warmth_of(const struct drill_plan *plan)
 {
     return json_object_get(plan->parts, "service") != NULL
-               ? json_pack("{s:b, s:s}", "warm", true, "timeout", COLD_START_MAX)
+               ? json_pack("{s:b, s:o}", "warm", true, "timeout",
+                           time_of(COLD_START_MAX_MS + journey_wait_ms(plan)))
                : NULL;
 }
 
@@ -173,6 +182,43 @@ static json_t *faults_of(const struct drill_plan *plan, const struct drill_outag
                 fault_of(outage->lag, from, strcmp(from, plan->region) != 0 ? plan->region : NULL));
     }
     return faults;
+}
+
+/* ---- Journeys ---- */
+
+/* NULL: there are none. */
+static json_t *pairs_of(struct scenario_pairs pairs)
+{
+    json_t *map = pairs.count > 0 ? json_object() : NULL;
+    for (uint32_t i = 0; i < pairs.count; i++)
+        json_object_set_new(map, pairs.at[i].key, json_string(pairs.at[i].value));
+    return map;
+}
+
+static json_t *given_time_of(uint64_t ns)
+{
+    return ns != 0 ? time_of(ns / (ENGINE_SECOND_NS / 1000)) : NULL;
+}
+
+json_t *drill_write_journeys(const struct drill_plan *plan)
+{
+    json_t *all = plan->journeys.count > 0 ? json_object() : NULL;
+    for (uint32_t i = 0; i < plan->journeys.count; i++) {
+        const struct scenario_journey *journey = &plan->journeys.at[i];
+        json_t *steps = json_array();
+        for (uint32_t j = 0; j < journey->step_count; j++) {
+            const struct scenario_step *step = &journey->steps[j];
+            json_array_append_new(
+                steps,
+                json_pack("{s:s*, s:o*, s:o*, s:o*, s:o*, s:o*, s:o*}", "request", step->request,
+                          "headers", named_values_split_step(journey, j, plan->values), "save",
+                          pairs_of(step->saves), "expect", pairs_of(step->expects), "retry",
+                          given_time_of(step->retry_ns), "timeout", given_time_of(step->timeout_ns),
+                          "wait", given_time_of(step->wait_ns)));
+        }
+        json_object_set_new(all, journey->name, steps);
+    }
+    return all;
 }
 
 /* ---- The text ---- */
@@ -243,13 +289,13 @@ static void put_after(const struct drill_plan *plan, const struct drill_outage *
     put_with_command(
         plan, json_pack("{s:s, s:s}", "name", "after", "do", "heal-all"),
         runbook_of(plan, outage).failback, *plan->times.after.text == 0 ? plan->after : NULL,
-        json_pack("{s:s, s:o, s:o*}", "name", "returning", "for",
-                  early_ms > 0 ? time_of(drill_ms_of(plan->after) - early_ms)
-                               : json_string(plan->after),
-                  "until",
-                  early_ms > 0 ? json_pack("{s:o, s:o}", "returned", time_of(DRILL_RETURNED_MS),
-                                           "timeout", time_of(early_ms))
-                               : NULL),
+        json_pack(
+            "{s:s, s:o, s:o*}", "name", "returning", "for",
+            early_ms > 0 ? time_of(drill_ms_of(plan->after) - early_ms) : json_string(plan->after),
+            "until",
+            early_ms > 0 ? json_pack("{s:o, s:o}", "returned", time_of(plan->times.returned_ms),
+                                     "timeout", time_of(early_ms))
+                         : NULL),
         to);
 }
 
@@ -268,10 +314,11 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
     put(",\n  \"service\": ", json_incref(json_object_get(plan->parts, "service")), to);
     put(",\n  \"homes\": ", json_incref(json_object_get(plan->parts, "homes")), to);
     put(",\n  \"workload\": ",
-        json_pack("{s:O*, s:O*, s:O*, s:s*, s:s*, s:o*, s:o*, s:O*, s:O*}", "exec",
-                  plan->requests == NULL ? plan->program : NULL, "requests", plan->requests,
-                  "headers", plan->header_names, "rate", plan->rate, "units", plan->units,
-                  "must_recover", plan->no_failover ? NULL : json_true(), "needs_sandbox",
+        json_pack("{s:O*, s:O*, s:O*, s:O*, s:s*, s:s*, s:o*, s:o*, s:O*, s:O*}", "exec",
+                  drill_has_sender(plan) ? NULL : plan->program, "requests", plan->requests,
+                  "journeys", plan->written_journeys, "headers", plan->header_names, "rate",
+                  plan->rate, "units", plan->units, "must_recover",
+                  plan->no_failover ? NULL : json_true(), "needs_sandbox",
                   plan->needs_sandbox && outage->needs_sandbox ? json_true() : NULL, "no_failover",
                   plan->no_failover_tables, "tables", plan->only_tables),
         to);

@@ -941,6 +941,9 @@ NOTE(THRESHOLD_REMOVED, VERDICT, REASON, "",
      "Remove it from the scenario.yaml in the run's folder.")
 NOTE(NO_OPERATION_WORKS, VERDICT, FATAL, "", "{why}",
      "Fix the set-up first: the lines under \"Set-up\" and the logs show what failed.")
+NOTE(JOURNEY_FAILS, VERDICT, FATAL, "", "{why}",
+     "Fix that step first. The paths of save and expect lead into the response's JSON, or name a "
+     "header. Tidemark checks the HTTP status itself.")
 NOTE(NO_CALL_WORKS, VERDICT, FATAL, "", "{why}",
      "Fix the set-up first: check the names of the tables, and the Regions of your clients.")
 NOTE(NO_REQUEST_SERVED, VERDICT, FATAL, "", "{why}",
@@ -1015,6 +1018,9 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
 
 NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "No operation had an id, so dropped and doubled items "
      "were not looked for.", "Put `{id}` into a request, and store it in the items.")
+NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark could not move {names} to another "
+     "Region at each step, because no failback had both Regions serving.",
+     "Let your users return to the Region before the run ends.")
 NOTE(CONNECTS_UNTESTED, PHRASE, UNTESTED, "",
      "Connection errors were not tested: the program used Tidemark's single endpoint for all "
      "Regions, which stays up in an outage.",

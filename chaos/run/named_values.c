@@ -8,6 +8,7 @@
 
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/cluster/config/config.h"
 #include "chaos/scenario/credentials.h"
 #include "chaos/scenario/variables.h"
@@ -44,14 +45,34 @@ static const char *prefix_of(struct bytes name)
     return "";
 }
 
-/* `headers` gets the keys of a list's headers so far, and is NULL for a variable. */
-static struct entry entry_parse(const char *text, json_t *headers)
+/* Where a list of headers stands. */
+struct header_list {
+    json_t *keys;         /* of its headers so far */
+    struct phrase prefix; /* of each key */
+};
+
+static void header_list_deinit(struct header_list *list)
+{
+    json_decref(list->keys);
+}
+
+/* `journey` is NULL for the headers of all requests. */
+static struct header_list header_list_of(const char *journey, uint32_t step_index)
+{
+    return (struct header_list){
+        json_object(), journey != NULL
+                           ? text_phrase(HEADER_PREFIX "%.64s_%u_", journey, step_index + 1)
+                           : text_phrase(HEADER_PREFIX)};
+}
+
+/* `headers` is NULL for a variable. */
+static struct entry entry_parse(const char *text, const struct header_list *headers)
 {
     const size_t len = strcspn(text, headers != NULL ? ":" : "=");
     const bool skips_files = text[len] == 0 && *text == VARIABLE_SKIPS_FILES;
     struct entry entry = {bytes_make(text + skips_files, len - skips_files),
                           text[len] != 0 ? text + len + 1 : NULL, skips_files, NULL};
-    entry.key = text_new("%s%.*s", headers != NULL ? HEADER_PREFIX : prefix_of(entry.name),
+    entry.key = text_new("%s%.*s", headers != NULL ? headers->prefix.text : prefix_of(entry.name),
                          (int)entry.name.len, entry.name.at);
     if (headers == NULL)
         return entry;
@@ -59,18 +80,17 @@ static struct entry entry_parse(const char *text, json_t *headers)
     for (char *at = entry.key; *at != 0; at++)
         *at = (char)(isalnum((uint8_t)*at) ? toupper(*at) : '_');
     char *first cleanup(text_release) = xstrdup(entry.key);
-    for (unsigned number = 2; json_object_get(headers, entry.key) != NULL; number++) {
+    for (unsigned number = 2; json_object_get(headers->keys, entry.key) != NULL; number++) {
         free(entry.key);
         entry.key = text_new("%s_%u", first, number);
     }
-    json_object_set_new(headers, entry.key, json_true());
+    json_object_set_new(headers->keys, entry.key, json_true());
     return entry;
 }
 
-json_t *named_values_split(const json_t *pairs, bool are_headers, const json_t *of_file,
-                           json_t *values)
+static json_t *split(const json_t *pairs, const struct header_list *headers, const json_t *of_file,
+                     json_t *values)
 {
-    json_t *headers cleanup(json_release) = are_headers ? json_object() : NULL;
     json_t *names = json_array_size(pairs) > 0 ? json_array() : NULL;
     json_each(pair, pairs) {
         struct entry entry cleanup(entry_deinit) = entry_parse(json_string_value(pair), headers);
@@ -84,13 +104,29 @@ json_t *named_values_split(const json_t *pairs, bool are_headers, const json_t *
     return names;
 }
 
+json_t *named_values_split(const json_t *pairs, bool are_headers, const json_t *of_file,
+                           json_t *values)
+{
+    struct header_list headers cleanup(header_list_deinit) = header_list_of(NULL, 0);
+    return split(pairs, are_headers ? &headers : NULL, of_file, values);
+}
+
+json_t *named_values_split_step(const struct scenario_journey *journey, uint32_t index,
+                                json_t *values)
+{
+    struct header_list headers cleanup(header_list_deinit) = header_list_of(journey->name, index);
+    json_t *pairs cleanup(json_release) = json_array();
+    for (uint32_t i = 0; i < journey->steps[index].headers.count; i++)
+        json_array_append_new(pairs, json_string(journey->steps[index].headers.at[i]));
+    return split(pairs, &headers, NULL, values);
+}
+
 /* ---- Files ---- */
 
 /* Takes a mapping, a list or a single text. `node` may be NULL. */
-static void read_entries(struct arena *arena, const struct node *node, bool are_headers,
-                         json_t *values)
+static void read_entries(struct arena *arena, const struct node *node,
+                         const struct header_list *headers, json_t *values)
 {
-    json_t *headers cleanup(json_release) = are_headers ? json_object() : NULL;
     if (node == NULL)
         return;
     if (node->kind == NODE_SCALAR)
@@ -99,12 +135,25 @@ static void read_entries(struct arena *arena, const struct node *node, bool are_
         if (at->text == NULL)
             continue;
         char *text cleanup(text_release) =
-            at->key != NULL ? text_new("%s%c%s", at->key, are_headers ? ':' : '=', at->text)
+            at->key != NULL ? text_new("%s%c%s", at->key, headers != NULL ? ':' : '=', at->text)
                             : xstrdup(at->text);
         struct entry entry cleanup(entry_deinit) = entry_parse(text, headers);
         if (entry.value != NULL)
             json_object_set_new(values, entry.key, json_string(entry.value));
     }
+}
+
+static void read_headers(struct arena *arena, const struct node *workload, json_t *values)
+{
+    struct header_list of_all cleanup(header_list_deinit) = header_list_of(NULL, 0);
+    read_entries(arena, node_find(workload, "headers"), &of_all, values);
+    for (const struct node *journey = node_find_first(workload, "journeys"); journey != NULL;
+         journey = journey->next)
+        for (const struct node *step = journey->first; step != NULL; step = step->next) {
+            struct header_list own cleanup(header_list_deinit) =
+                header_list_of(journey->key, step->index);
+            read_entries(arena, node_find(step, "headers"), &own, values);
+        }
 }
 
 /* Adds the values of a file's text. False: it is not YAML. */
@@ -120,11 +169,11 @@ static bool read_text(struct bytes text, json_t *values)
     for (const struct node *at = count > 0 ? documents[0]->first : NULL;
          at != NULL && at->key != NULL; at = at->next) {
         if (strcmp(at->key, "env") == 0)
-            read_entries(&arena, at, false, values);
+            read_entries(&arena, at, NULL, values);
         else if (strcmp(at->key, "service") == 0)
-            read_entries(&arena, node_find(at, "env"), false, values);
+            read_entries(&arena, node_find(at, "env"), NULL, values);
         else if (strcmp(at->key, "drill") == 0 || strcmp(at->key, "workload") == 0)
-            read_entries(&arena, node_find(at, "headers"), true, values);
+            read_headers(&arena, at, values);
     }
     return true;
 }
@@ -172,9 +221,10 @@ static const char *find_value(const struct filler *filler, const struct entry *e
     return value != NULL ? value : getenv(entry->key);
 }
 
-static bool fill(const struct filler *filler, struct scenario_texts *texts, bool are_headers)
+static bool fill(const struct filler *filler, struct scenario_texts *texts,
+                 const struct header_list *headers)
 {
-    json_t *headers cleanup(json_release) = are_headers ? json_object() : NULL;
+    const bool are_headers = headers != NULL;
     const char **filled = arena_array(filler->arena, const char *, texts->count + 1);
     bool good = true;
     for (uint32_t i = 0; i < texts->count; i++) {
@@ -202,8 +252,17 @@ bool named_values_fill(struct scenario *scenario, const json_t *given, struct bu
     struct buf places cleanup(buf_deinit) = {0};
     json_t *of_files cleanup(json_release) = read_files(scenario->values_from, &places);
     const struct filler filler = {&scenario->arena, given, of_files, buf_text(&places), error};
-    const bool has_variables = fill(&filler, &scenario->variables, false);
-    return fill(&filler, &scenario->workload.headers, true) && has_variables;
+    struct header_list of_all cleanup(header_list_deinit) = header_list_of(NULL, 0);
+    bool good = fill(&filler, &scenario->variables, NULL);
+    good &= fill(&filler, &scenario->workload.headers, &of_all);
+    for (uint32_t i = 0; i < scenario->workload.journeys.count; i++) {
+        const struct scenario_journey *journey = &scenario->workload.journeys.at[i];
+        for (uint32_t j = 0; j < journey->step_count; j++) {
+            struct header_list own cleanup(header_list_deinit) = header_list_of(journey->name, j);
+            good &= fill(&filler, &journey->steps[j].headers, &own);
+        }
+    }
+    return good;
 }
 
 /* ---- From a drill to its runs ---- */

@@ -5,8 +5,9 @@
 /* Finds the values of the variables and headers of which a scenario has only the names, as a saved
  * one does (scenario/variables.h). A set of values is a JSON object. Each key is the environment
  * variable that stands for a value: NAME for a variable, and TIDEMARK_HEADER_X_TOKEN for the header
- * X-Token. A header that comes again gets _2, _3 and so on. A variable of AWS's credentials has
- * TIDEMARK_ENV_ before its name. */
+ * X-Token. A header that comes again gets _2, _3 and so on. That of a step has its journey and its
+ * number before its name, as in TIDEMARK_HEADER_ORDER_2_X_TOKEN. A variable of AWS's credentials
+ * has TIDEMARK_ENV_ before its name. */
 
 #include <jansson.h>
 
@@ -20,6 +21,9 @@ json_t *named_values_read(struct bytes text);
  * is empty. */
 json_t *named_values_split(const json_t *pairs, bool are_headers, const json_t *of_file,
                            json_t *values);
+/* Likewise for the headers of the step with this index. */
+json_t *named_values_split_step(const struct scenario_journey *journey, uint32_t index,
+                                json_t *values);
 
 /* Gives each name of the scenario its value: from `given`, which may be NULL, or else from the
  * files of `values_from`, or else from the environment. False: `error` has a line for each name

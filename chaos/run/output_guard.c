@@ -44,7 +44,7 @@ static const struct {
     {"@(report.html|junit.xml)?(.part)", ANY_RUN | OUTPUT_DRILL},
     {"@(" INDEX_NAME "|summary.md)", OUTPUT_DRILL},
     {"@(" SCENARIO_NAME "|seed|result.json|figures.json)?(.part)", ANY_RUN},
-    {"@(events|operations|requests|lost|affected-operations).ndjson?(.part)", ANY_RUN},
+    {"@(events|operations|requests|journeys|lost|affected-operations).ndjson?(.part)", ANY_RUN},
     {"@(history|journal|remains).ndjson.gz?(.part)", ANY_RUN},
     {"@(exec|setup|check|operations|step-+([0-9])|service-*-*-[0-9]).log", ANY_RUN},
     {"log", ANY_RUN},

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Connects the sender of `workload.requests` to the run's phases, its load balancer and its
- * evidence. */
+/* Connects the sender of a workload's requests and journeys to the run's phases, its load balancer
+ * and its evidence. */
 
 #include "chaos/base/text/text.h"
 #include "chaos/run/run_internal.h"
@@ -10,35 +10,82 @@ bool requests_load(struct run *run, struct buf *error)
 {
     struct buf reason cleanup(buf_deinit) = {0};
     return request_list_load(&run->requests, &run->scenario->workload, &reason) ||
-           text_fail(error, "workload.requests: %s\n", buf_text(&reason));
+           text_fail(error, "workload: %s\n", buf_text(&reason));
 }
 
-static void on_turned_away(void *instances, uint64_t user, struct bytes line)
+static void on_turned_away(void *run, uint64_t user, struct bytes line)
 {
-    instances_turn_away(instances, user, line);
+    instances_turn_away(((struct run *)run)->cluster.instances, user, line);
+}
+
+static uint8_t route(void *run, uint64_t user)
+{
+    return instances_route(((struct run *)run)->cluster.instances, user);
+}
+
+static uint64_t faults_ended_ns(void *run)
+{
+    const struct evidence *evidence = &((struct run *)run)->evidence;
+    uint64_t ns = 0;
+    for (uint32_t i = 0; i < evidence->fault_count; i++)
+        numbers_raise(&ns, evidence->faults[i].to_ns != 0 ? evidence->faults[i].to_ns
+                                                          : SENDER_UNDER_FAULT);
+    return ns;
+}
+
+static void start_sender(struct run *run)
+{
+    const struct scenario_workload *workload = &run->scenario->workload;
+    if (run->requests.has_journeys)
+        journey_log_init(&run->journeys, &run->requests, run->mask);
+    run->sender = sender_new(&(struct sender_config){
+        &run->loop, instances_url(run->cluster.instances) + strlen("http://"), &run->requests,
+        run->requests.has_journeys ? &run->journeys : NULL, workload->rate, workload->timeout_ns,
+        run->options->seed, on_turned_away, route, faults_ended_ns, run});
 }
 
 void requests_set_running(struct run *run, bool running)
 {
-    const struct scenario_workload *workload = &run->scenario->workload;
     for (uint32_t i = 0; i < run->requests.count && running; i++)
         if (run->requests.at[i].has_id)
             run_search_for_ids(run, 0);
     if (run->sender == NULL && running && run->requests.count > 0)
-        run->sender = sender_new(&(struct sender_config){
-            &run->loop, instances_url(run->cluster.instances) + strlen("http://"), &run->requests,
-            workload->rate, workload->timeout_ns, run->options->seed, on_turned_away,
-            run->cluster.instances});
+        start_sender(run);
     if (run->sender != NULL)
         sender_set_running(run->sender, running);
 }
 
+const struct logged_journey *requests_find_lacking(const struct run *run, uint64_t successes,
+                                                   uint32_t *index)
+{
+    for (; run->sender != NULL && *index < run->requests.count; ++*index)
+        if (run->requests.at[*index].name != NULL && run->journeys.of[*index].successes < successes)
+            return &run->journeys.of[*index];
+    return NULL;
+}
+
+bool requests_copy_steps(const struct run *run, struct operation_log *to)
+{
+    const bool has_steps = run->sender != NULL && run->requests.has_journeys;
+    if (has_steps)
+        sender_copy_steps(run->sender, to);
+    return has_steps;
+}
+
 void requests_end(struct run *run)
 {
+    struct evidence *evidence = &run->evidence;
+    struct operation_log steps = {0};
     if (run->sender == NULL)
         return;
     sender_set_running(run->sender, false);
-    run->evidence.requests_due = sender_counts(run->sender).due;
-    run->evidence.requests_late = sender_counts(run->sender).late;
+    evidence->requests_due = sender_counts(run->sender).due;
+    evidence->requests_late = sender_counts(run->sender).late;
+    if (requests_copy_steps(run, &steps))
+        evidence_take_reported(evidence, steps);
     sender_free(steal(&run->sender));
+    evidence->journeys = run->journeys.journeys;
+    evidence->key_owners = &run->journeys.owners;
+    run->journeys.journeys = (struct operation_log){0};
+    operation_log_deinit(&run->journeys.steps);
 }

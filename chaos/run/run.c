@@ -502,8 +502,8 @@ enum outcome_exit run_scenario(const struct run_options *options)
                                                 OUTPUT_RUN, run->evidence.scenario_text, &error)) {
         terminal_print_lines(buf_view(&error));
     } else {
-        run->mask = secrets_mask_new(run->scenario->variables, run->scenario->workload.headers,
-                                     &run->plans);
+        run->mask =
+            secrets_mask_new(run->scenario->variables, &run->scenario->workload, &run->plans);
         warn_of_budget(run);
         step_remove_logs(run);
         setup_command_remove_log(run);
@@ -515,6 +515,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     output_close(&run->output, options->keep_data);
     signals_release();
     operations_file_deinit(&run->operations);
+    journey_log_deinit(&run->journeys);
     request_list_deinit(&run->requests);
     mask_free(run->mask);
     free(run->program_log);

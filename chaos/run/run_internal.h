@@ -153,6 +153,7 @@ struct run {
     const char *addresses[SCENARIO_REGIONS_MAX];
     struct workload *workload;
     struct request_list requests;
+    struct journey_log journeys;
     struct sender *sender; /* NULL: it has not begun, or has ended */
     struct table_plans plans;
     struct table_load *table_load;
@@ -246,6 +247,11 @@ void setup_command_print_failure(const struct run *run);
 /* requests.c: of workloads with requests; nothing of others. */
 bool requests_load(struct run *run, struct buf *error);
 void requests_set_running(struct run *run, bool running);
+/* Finds the first journey with a name, from this index on, that has fewer successes; or NULL. */
+const struct logged_journey *requests_find_lacking(const struct run *run, uint64_t successes,
+                                                   uint32_t *index);
+/* Fills an empty log with the steps of the journeys so far. False: the load has no journeys. */
+bool requests_copy_steps(const struct run *run, struct operation_log *to);
 /* Cuts off the open requests, and notes in the evidence how many were late. */
 void requests_end(struct run *run);
 

@@ -6,7 +6,7 @@
 #include <strings.h>
 
 #include "chaos/base/text/text_output.h"
-#include "chaos/scenario/request_list.h"
+#include "chaos/scenario/placeholders.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
 #include "conflict/region_id.h"
@@ -65,40 +65,52 @@ static void add_text(struct collector *collector, struct bytes text)
     add_escaped(collector, text, JSON_ENSURE_ASCII);
 }
 
-/* Adds the text, and each of its parts if it has the separator. */
-static void add_with_parts(struct collector *collector, const char *text, const char *separator)
+/* Adds each part between a header's names in braces, or a variable's value and each of its lines.
+ */
+static void add_parts(struct collector *collector, const char *text, bool is_header)
 {
-    add_text(collector, bytes_text(text));
-    if (strstr(text, separator) == NULL)
-        return;
-    for (const char *end; (end = strstr(text, separator)) != NULL; text = end + strlen(separator))
-        add_text(collector, bytes_make(text, (size_t)(end - text)));
-    add_text(collector, bytes_text(text));
+    const char *part = text, *end = text + strlen(text);
+    if (!is_header && strchr(text, '\n') != NULL)
+        add_text(collector, bytes_text(text));
+    for (const char *at = text; at < end; at++) {
+        const size_t name_len = placeholder_at(bytes_make(at, (size_t)(end - at))).len;
+        if (is_header ? name_len == 0 : *at != '\n')
+            continue;
+        add_text(collector, bytes_make(part, (size_t)(at - part)));
+        part = at + (is_header ? name_len + 2 : 1);
+    }
+    add_text(collector, bytes_text(part));
 }
 
 static void add_pairs(struct collector *collector, struct scenario_texts pairs, bool are_headers)
 {
-    const char *separator = are_headers ? REQUEST_ID_MARK : "\n";
     for (uint32_t i = 0; i < pairs.count; i++) {
         const size_t len = strcspn(pairs.at[i], are_headers ? ":" : "=");
         const char *value = pairs.at[i] + len + 1;
         value += strspn(value, " \t");
         collector->name = bytes_copy_text(&collector->arena, bytes_make(pairs.at[i], len));
-        add_with_parts(collector, value, separator);
         const bool has_scheme =
             strncasecmp(value, "Bearer ", strlen("Bearer ")) == 0 ||
             (are_headers && (strcasecmp(collector->name, "Authorization") == 0 ||
                              strcasecmp(collector->name, "Proxy-Authorization") == 0));
+        const char *token = value + strcspn(value, " ");
+        if (!has_scheme || placeholder_at(bytes_text(token + strspn(token, " "))).len == 0)
+            add_parts(collector, value, are_headers); /* else a part would be the scheme alone */
         if (has_scheme)
-            add_with_parts(collector, value + strcspn(value, " "), separator);
+            add_parts(collector, token, are_headers);
     }
 }
 
-struct mask *secrets_mask_new(struct scenario_texts variables, struct scenario_texts headers,
+struct mask *secrets_mask_new(struct scenario_texts variables,
+                              const struct scenario_workload *workload,
                               const struct table_plans *tables)
 {
     struct collector collector = {.tables = tables};
-    add_pairs(&collector, headers, true);
+    if (workload != NULL)
+        add_pairs(&collector, workload->headers, true);
+    for (uint32_t i = 0; workload != NULL && i < workload->journeys.count; i++)
+        scenario_each_step(step, &workload->journeys.at[i])
+            add_pairs(&collector, step->headers, true);
     add_pairs(&collector, variables, false);
     struct mask *mask = mask_new(collector.words, collector.count);
     arena_deinit(&collector.arena);

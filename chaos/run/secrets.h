@@ -5,7 +5,8 @@
 /* Says which texts are masked as the user's logs and operations enter a run's folder, because
  * people forward that folder. These are the values of `env` and `headers`, and of each value:
  *
- *   - each line, and each part between the marks {id} of a header, without the spaces around it
+ *   - each line, and each part between the names in braces of a header, without the spaces around
+ * it
  *   - the token after "Bearer ", or after any scheme of an Authorization header
  *   - these texts as JSON escapes them, both with and without \u for other characters than ASCII
  *
@@ -17,8 +18,9 @@
 
 enum { SECRET_BYTES_MIN = 6 }; /* a shorter value, such as 1 or true, is in too many texts */
 
-/* Takes NAME=VALUE and "Name: value". `tables` may be NULL. NULL: there is nothing to mask. */
-struct mask *secrets_mask_new(struct scenario_texts variables, struct scenario_texts headers,
+/* Takes NAME=VALUE. `workload` and `tables` may be NULL. NULL: there is nothing to mask. */
+struct mask *secrets_mask_new(struct scenario_texts variables,
+                              const struct scenario_workload *workload,
                               const struct table_plans *tables);
 
 #endif

@@ -89,7 +89,7 @@ struct mask *run_mask_new(const struct scenario *scenario)
     struct buf ignored cleanup(buf_deinit) = {0}; /* the run reports it */
     struct table_plans plans cleanup(plans_deinit);
     (void)read_plans(&scenario->cluster, &plans, &ignored);
-    return secrets_mask_new(scenario->variables, scenario->workload.headers, &plans);
+    return secrets_mask_new(scenario->variables, &scenario->workload, &plans);
 }
 
 bool run_check_commands(const struct scenario *scenario, struct buf *error)

@@ -59,6 +59,35 @@ static bool is_throttled(const struct run *run)
            traffic_throttled_ns(traffic) > traffic_first_ns(traffic) / 2 + run->loop.mono_ns / 2;
 }
 
+/* Finds a journey that has only failed so far; or returns NULL. Each of the others would still
+ * succeed beside it, so the operations do not show that. */
+static const struct logged_journey *find_failing_journey(const struct run *run, bool at_once)
+{
+    const struct logged_journey *found;
+    for (uint32_t i = 0; (found = requests_find_lacking(run, 1, &i)) != NULL; i++)
+        if (at_once ? found->failed_step != NULL
+                    : attempts_all_failed(&found->attempts) && has_lasted(run, &found->attempts) &&
+                          !is_starting(run))
+            return found;
+    return NULL;
+}
+
+static void stop_for_journey(struct run *run, const struct logged_journey *logged)
+{
+    const struct listed_journey *listed = &run->requests.at[logged - run->journeys.of];
+    const struct listed_request *step = logged->failed_step;
+    stop(run, EVIDENCE_SETUP_JOURNEY,
+         step == NULL
+             ? evidence_text(&run->evidence, "the journey %s had not ended once before the outage",
+                             listed->name)
+             : evidence_text(&run->evidence,
+                             "the journey %s never succeeded before the outage: step %u, %s, %s",
+                             listed->name, step->number,
+                             operation_texts_get(&run->journeys.steps.names,
+                                                 logged->steps[step - listed->steps].name),
+                             logged->why.text));
+}
+
 /* With `at_once`, failures need not have lasted. */
 static void stop_if_nothing_works(struct run *run, bool at_once)
 {
@@ -68,6 +97,8 @@ static void stop_if_nothing_works(struct run *run, bool at_once)
         stop(run, EVIDENCE_SETUP_CAPACITY, "the load was throttled before the outage");
     else if (attempts_all_failed(calls) && (at_once || has_lasted(run, calls)))
         stop(run, EVIDENCE_SETUP_CALLS, "each call to AWS was refused before the outage");
+    else if (find_failing_journey(run, at_once) != NULL)
+        stop_for_journey(run, find_failing_journey(run, at_once));
     else if (attempts_all_failed(&operations) &&
              (at_once || (has_lasted(run, &operations) && !is_starting(run))))
         stop(run, EVIDENCE_SETUP_OPERATIONS, "no operation succeeded before the outage");
@@ -77,7 +108,8 @@ bool setup_check_awaits_success(const struct run *run)
 {
     const struct attempts operations = operations_of(run);
     return is_due(run) &&
-           (attempts_all_failed(&operations) || attempts_all_failed(door_attempts(run->door)));
+           (attempts_all_failed(&operations) || attempts_all_failed(door_attempts(run->door)) ||
+            find_failing_journey(run, true) != NULL);
 }
 
 void setup_check_tick(struct run *run)
@@ -177,6 +209,9 @@ bool setup_check_allows(struct run *run, const struct scenario_fault *fault)
         return !run->options->of_options || run->evidence.harness == NULL;
     const struct region_process *lost = &run->cluster.regions[fault->region];
     stop_if_nothing_works(run, true);
+    const struct logged_journey *unended = requests_find_lacking(run, 1, &(uint32_t){0});
+    if (run->evidence.harness == NULL && unended != NULL)
+        stop_for_journey(run, unended);
     if (run->evidence.harness == NULL && has_threshold(run->scenario, METRIC_FAILOVER) &&
         lacks_operations(run))
         stop(run, EVIDENCE_SETUP_UNREPORTED,

@@ -43,7 +43,7 @@ static uint64_t find_calm(struct run *run)
     run->next_calm_ns =
         run->loop.mono_ns + RUN_SECOND_NS + (run->loop.mono_ns - run->engine.wait_ns) / 10;
     operations_file_read(run, &log);
-    if (log.source == OPERATIONS_NONE)
+    if (log.source == OPERATIONS_NONE && !requests_copy_steps(run, &log))
         instances_copy_logs(run->cluster.instances, 0, &events, &log);
     return calm_since(&log, run->evidence.faults[0].from_ns);
 }
@@ -62,7 +62,8 @@ static void observe_load(struct run *run, struct engine_load *ret)
                    operations_file_has_success(run, engine->phase_ns)) &&
                   !setup_check_awaits_success(run);
     ret->cold = run->stage == STAGE_PHASES && engine_phase(engine)->until.warm &&
-                instances_are_cold(run->cluster.instances);
+                (instances_are_cold(run->cluster.instances) ||
+                 requests_find_lacking(run, AFFECTED_STORES_MIN, &(uint32_t){0}) != NULL);
     if (engine_awaits_homes(engine, run->loop.mono_ns))
         ret->homes_written =
             home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);

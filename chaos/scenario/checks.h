@@ -18,6 +18,7 @@
     X(OVERWRITES, overwrites, SUBJECT_TABLE, false)                                                \
     X(DUPLICATES, duplicates, SUBJECT_TABLE | SUBJECT_OPERATION, false)                            \
     X(DROPS, drops, SUBJECT_OPERATION, false)                                                      \
+    X(RESPONSES, responses, SUBJECT_OPERATION, false)                                              \
     X(TRIGGERS, triggers, SUBJECT_FUNCTION, false)                                                 \
     X(HOMES, homes, SUBJECT_TABLE, false)                                                          \
     X(CRASHES, crashes, 0, false)                                                                  \

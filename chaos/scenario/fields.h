@@ -160,7 +160,8 @@ enum workload_key {
     WORKLOAD_UNITS,
     WORKLOAD_EXEC,
     WORKLOAD_REQUESTS,
-    WORKLOAD_HEADERS
+    WORKLOAD_HEADERS,
+    WORKLOAD_JOURNEYS
 };
 enum phase_key {
     PHASE_NAME,
@@ -191,6 +192,8 @@ void scenario_read_link(struct reader *reader, const struct node *node, bool bot
 /* Splits "a->b" or "a<->b". False: the key is neither. */
 bool scenario_split_link(const char *key, struct bytes ret_sides[2], bool *ret_both_ways);
 
+#define SCENARIO_QUOTED_VALUE "a single value, in quotes if it begins with a brace"
+
 /* Readers, schemas and last looks of what no table can say. */
 void scenario_read_config(struct reader *reader, const struct node *node, void *into);
 void scenario_read_regions(struct reader *reader, const struct node *node, void *into);
@@ -209,6 +212,7 @@ void scenario_read_setup(struct reader *reader, const struct node *node, void *i
 void scenario_read_env(struct reader *reader, const struct node *node, void *into);
 void scenario_read_requests(struct reader *reader, const struct node *node, void *into);
 void scenario_read_headers(struct reader *reader, const struct node *node, void *into);
+void scenario_read_journeys(struct reader *reader, const struct node *node, void *into);
 void scenario_read_run(struct reader *reader, const struct node *node, void *into);
 void scenario_read_heal(struct reader *reader, const struct node *node, void *into);
 void scenario_read_until(struct reader *reader, const struct node *node, void *into);
@@ -258,6 +262,7 @@ json_t *scenario_schema_exec(void);
 json_t *scenario_schema_env(void);
 json_t *scenario_schema_requests(void);
 json_t *scenario_schema_headers(void);
+json_t *scenario_schema_journeys(void);
 json_t *scenario_schema_faults(void);
 json_t *scenario_schema_weights(void);
 json_t *scenario_schema_homes(void);

@@ -229,6 +229,38 @@ struct scenario_mix { /* sums to 1 */
     double write, read_strong, read_eventual, erase, scan;
 };
 
+struct scenario_pairs {
+    struct scenario_pair {
+        const char *key, *value;
+    } * at;
+    uint32_t count;
+};
+
+/* A step of a journey as it is written. request_list.h checks its texts. */
+struct scenario_step {
+    const char *request; /* NULL: it only waits */
+    struct scenario_texts headers;
+    struct scenario_pairs saves, expects;
+    uint64_t wait_ns, retry_ns, timeout_ns; /* 0: not given */
+    uint32_t line;
+};
+
+struct scenario_journeys {
+    struct scenario_journey {
+        const char *name;
+        struct scenario_step *steps;
+        uint32_t step_count;
+    } * at;
+    uint32_t count;
+};
+
+#define scenario_each_step(step, journey)                                                          \
+    for (struct scenario_step *step = (journey)->steps;                                            \
+         step < (journey)->steps + (journey)->step_count; step++)
+
+/* Returns the greatest sum of one journey's waits. */
+uint64_t scenario_longest_wait_ns(struct scenario_journeys journeys);
+
 struct scenario_workload {
     uint8_t kind;        /* enum scenario_workload_kind */
     uint8_t keys_chosen; /* enum scenario_key_choice */
@@ -252,7 +284,14 @@ struct scenario_workload {
     const char *const *exec;           /* EXEC: program and arguments, NULL at the end; else NULL */
     /* EXEC: what Tidemark sends to the service in place of a program (request_list.h). */
     struct scenario_texts requests, headers;
+    struct scenario_journeys journeys;
 };
+
+/* Whether Tidemark plays the users itself. */
+static inline bool scenario_has_sender(const struct scenario_workload *workload)
+{
+    return workload->requests.count + workload->journeys.count > 0;
+}
 
 struct scenario_fault {
     uint64_t at_ns;  /* from the beginning of its phase */

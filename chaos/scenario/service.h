@@ -45,6 +45,7 @@ struct service_settings {
     uint64_t start_ns;
     uint64_t port; /* on which each instance listens in its own network; 0: each gets a free one */
     bool has_sender; /* the workload has requests, so Tidemark plays users itself */
+    bool has_journeys;
 };
 
 /* Reads {"service": ...} for a cluster of these Regions, which it takes to have a sandbox. Each

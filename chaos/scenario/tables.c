@@ -450,7 +450,13 @@ static const struct field workload_fields[] = {
                           .type = FIELD_CUSTOM,
                           .read = scenario_read_headers,
                           .schema = scenario_schema_headers,
-                          .help = "The headers of all those requests"},
+                          .help = "The headers of all requests and steps"},
+    [WORKLOAD_JOURNEYS] = {.key = "journeys",
+                           .type = FIELD_CUSTOM,
+                           .read = scenario_read_journeys,
+                           .schema = scenario_schema_journeys,
+                           .help = "Like `requests`, but each is a name and a list of steps, which "
+                                   "can use the responses of earlier ones"},
 };
 const struct shape scenario_shape_workload = {workload_fields, array_len(workload_fields)};
 

@@ -8,7 +8,6 @@
 #include "chaos/base/text/table_name.h"
 #include "chaos/base/text/text.h"
 #include "chaos/scenario/request_list.h"
-#include "chaos/scenario/variables.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 
@@ -41,7 +40,8 @@ bool scenario_units_find(struct bytes word, uint8_t *ret)
 bool scenario_has_own_workload(const struct node *root)
 {
     const struct node *workload = node_find(root, "workload");
-    return node_find(workload, "exec") != NULL || node_find(workload, "requests") != NULL;
+    return node_find(workload, "exec") != NULL || node_find(workload, "requests") != NULL ||
+           node_find(workload, "journeys") != NULL;
 }
 
 /* A text is a command for the shell, a list is the program and its arguments. */
@@ -68,6 +68,8 @@ void scenario_read_exec(struct reader *reader, const struct node *node, void *in
 }
 
 /* ---- Requests in place of a program ---- */
+
+#define SENDER_KEYS (KEY_BIT(WORKLOAD_REQUESTS) | KEY_BIT(WORKLOAD_JOURNEYS))
 
 static struct scenario_texts read_list(struct reader *reader, const struct node *list)
 {
@@ -98,7 +100,7 @@ void scenario_read_headers(struct reader *reader, const struct node *node, void 
     const char **texts = arena_array(reader->arena, const char *, node->count + 1);
     workload->headers.at = texts;
     for (const struct node *at = node->first; at != NULL; at = at->next) {
-        if (!reader_wants(reader, at, NODE_SCALAR, "a single value"))
+        if (!reader_wants(reader, at, NODE_SCALAR, SCENARIO_QUOTED_VALUE))
             continue;
         char *text cleanup(text_release) = text_new("%s: %s", at->key, at->text);
         texts[workload->headers.count++] = bytes_copy_text(reader->arena, bytes_text(text));
@@ -118,31 +120,37 @@ json_t *scenario_schema_headers(void)
                      "boolean");
 }
 
-/* Checks the texts, but opens no body file, and takes a header without its value: a saved run is
- * judged without those. */
+/* Checks the texts as those of a saved run, which is judged without files and headers' values. */
 static void check_requests(struct reader *reader, const struct node *node)
 {
     const struct scenario_workload *workload = &reader->scenario->workload;
-    struct request_list list cleanup(request_list_deinit) = {0};
+    struct request_list list cleanup(request_list_deinit) = {workload->journeys.count > 0,
+                                                             .of_saved_run = true};
     struct buf reason cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < workload->headers.count && reason.len == 0; i++) {
-        const char *text = workload->headers.at[i];
-        char *header cleanup(text_release) =
-            strchr(text, ':') != NULL ? xstrdup(text)
-                                      : text_new("%s:", text + (*text == VARIABLE_SKIPS_FILES));
-        if (!request_list_add_header(&list, header, &reason))
+    for (uint32_t i = 0; i < workload->headers.count && reason.len == 0; i++)
+        if (!request_list_add_header(&list, workload->headers.at[i], &reason))
             reader_fail(reader, node_find(node, "headers"), "%s", buf_text(&reason));
-    }
-    for (const struct node *at = node_find(node, "requests")->first; at != NULL && reason.len == 0;
+    for (const struct node *at = node_find_first(node, "requests"); at != NULL && reason.len == 0;
          at = at->next)
-        if (!request_list_add(&list, at->text, false, &reason))
+        if (!request_list_add(&list, at->text, &reason))
             reader_fail(reader, at, "%s", buf_text(&reason));
+    for (uint32_t i = 0; i < workload->journeys.count && reason.len == 0; i++) {
+        const struct scenario_step *wrong =
+            request_list_add_journey(&list, &workload->journeys.at[i], &reason);
+        struct node place = *node_find(node, "journeys");
+        place.line = wrong != NULL ? wrong->line : 0;
+        if (wrong != NULL)
+            reader_fail(reader, &place, "%s", buf_text(&reason));
+    }
+    if (reason.len == 0 && !request_check_rate(workload->journeys, workload->rate, &reason))
+        reader_fail(reader, node, "%s", buf_text(&reason));
 }
 
 static void finish_requests(struct reader *reader, const struct node *node, uint64_t given)
 {
     struct scenario_workload *workload = &reader->scenario->workload;
-    if ((given & KEY_BIT(WORKLOAD_REQUESTS)) == 0) {
+    const char *key = workload->journeys.count > 0 ? "journeys" : "requests";
+    if ((given & SENDER_KEYS) == 0) {
         reader_fail(reader, node_find(node, "headers"), "these are for the key 'requests'");
         return;
     }
@@ -151,9 +159,9 @@ static void finish_requests(struct reader *reader, const struct node *node, uint
     if ((given & KEY_BIT(WORKLOAD_TIMEOUT)) == 0)
         workload->timeout_ns = REQUEST_TIMEOUT_DEFAULT_S * UINT64_C(1000000000);
     if (workload->exec != NULL || workload->kind != SCENARIO_EXEC)
-        reader_fail(reader, node, "'requests' is the whole load: leave out 'exec' and 'kind'");
+        reader_fail(reader, node, "'%s' is the whole load: leave out 'exec' and 'kind'", key);
     if (node_find(node->parent, "service") == NULL)
-        reader_fail(reader, node_find(node, "requests"), "they need the key `service`");
+        reader_fail(reader, node_find(node, key), "they need the key `service`");
     check_requests(reader, node);
 }
 
@@ -167,7 +175,7 @@ static bool is_ycsb(uint8_t kind)
 static void finish_kind(struct reader *reader, const struct node *node, uint64_t given)
 {
     struct scenario_workload *workload = &reader->scenario->workload;
-    bool has_load = workload->exec != NULL || (given & KEY_BIT(WORKLOAD_REQUESTS)) != 0;
+    bool has_load = workload->exec != NULL || (given & SENDER_KEYS) != 0;
     if ((given & KEY_BIT(WORKLOAD_KIND)) == 0)
         workload->kind = has_load ? SCENARIO_EXEC
                          : reader->scenario->cluster.mode == SCENARIO_STRONG
@@ -280,7 +288,7 @@ void scenario_read_workload(struct reader *reader, const struct node *node, void
     uint64_t bad = reader->bad;
     if ((bad & (KEY_BIT(WORKLOAD_KIND) | KEY_BIT(WORKLOAD_EXEC))) == 0)
         finish_kind(reader, node, given);
-    if ((given & (KEY_BIT(WORKLOAD_REQUESTS) | KEY_BIT(WORKLOAD_HEADERS))) != 0 && bad == 0)
+    if ((given & (SENDER_KEYS | KEY_BIT(WORKLOAD_HEADERS))) != 0 && bad == 0)
         finish_requests(reader, node, given);
     const struct node *mix = node_find(node, "mix");
     if ((bad & (KEY_BIT(WORKLOAD_KIND) | KEY_BIT(WORKLOAD_MIX))) == 0)

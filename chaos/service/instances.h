@@ -119,6 +119,8 @@ bool instances_are_cold(const struct instances *instances);
 /* Whether a write was acknowledged between two users' requests, while none was open. */
 bool instances_have_worker(const struct instances *instances);
 struct instances_attempts instances_attempts(const struct instances *instances);
+/* Routes a user of the sender for one request, and returns the index of its Region. */
+uint8_t instances_route(struct instances *instances, uint64_t user);
 /* Logs a failed request that the sender could not send, because too many were open. `line` is its
  * method and its path. */
 void instances_turn_away(struct instances *instances, uint64_t user, struct bytes line);

@@ -183,6 +183,39 @@ static uint16_t name_location(struct instances *instances, struct bytes url)
                                &instances->name);
 }
 
+uint8_t instances_route(struct instances *instances, uint64_t user)
+{
+    const struct routing_user who = {user, ROUTING_NO_HOME, true};
+    (void)routing_note_request(&instances->routing, who, instances->loop->mono_ns);
+    return routing_choose(&instances->routing, who);
+}
+
+static void label_request(struct relay_request *request, struct bytes id_text)
+{
+    const struct operation_id id = operation_id_parse(id_text);
+    _Static_assert(sizeof(id) == sizeof(request->label), "the label holds an id");
+    memcpy(request->label, &id, sizeof(id));
+}
+
+/* Takes a step of a journey, which the sender has routed and named. Its path may hold a saved
+ * value. False: the request is none. */
+static bool take_step(struct instances *instances, struct relay_request *request)
+{
+    struct cluster *cluster = instances->config.cluster;
+    uint64_t region;
+    if (!instances->settings->has_journeys ||
+        !decimal_decode(raw_head_find(request->head, REQUEST_ROUTE_HEADER), 1, &region) ||
+        region >= cluster->region_count || instances_find(&cluster->regions[region]) == NULL)
+        return false;
+    note_opened(instances);
+    request->target = &instances_find(&cluster->regions[region])->target;
+    request->note = SENDER_USER;
+    request->tag = operation_texts_add(&instances->operations.names,
+                                       raw_head_find(request->head, REQUEST_STEP_HEADER));
+    label_request(request, raw_head_find(request->head, REQUEST_OPERATION_HEADER));
+    return true;
+}
+
 /* A connection stays with its Region for one more request, as a client's pool does under DNS. But
  * a connection that names its users by a header may carry several, so each request is routed. */
 static void on_request(void *context, struct relay_request *request)
@@ -191,6 +224,8 @@ static void on_request(void *context, struct relay_request *request)
     const struct service_settings *settings = instances->settings;
     struct cluster *cluster = instances->config.cluster;
     struct bytes user = BYTES_NONE, named = BYTES_NONE;
+    if (take_step(instances, request))
+        return;
     if (settings->user_header != NULL)
         user = raw_head_find(request->head, settings->user_header);
     if (instances->has_latency)
@@ -220,10 +255,8 @@ static void on_request(void *context, struct relay_request *request)
     request->last = request->target != &instance->target;
     request->note = of_sender ? SENDER_USER : is_named ? NAMED_USER : home;
     request->tag = name_request(instances, request->head);
-    const struct operation_id id = operation_id_parse(
-        of_sender ? raw_head_find(request->head, REQUEST_OPERATION_HEADER) : BYTES_NONE);
-    _Static_assert(sizeof(id) == sizeof(request->label), "the label holds an id");
-    memcpy(request->label, &id, sizeof(id));
+    label_request(request,
+                  of_sender ? raw_head_find(request->head, REQUEST_OPERATION_HEADER) : BYTES_NONE);
 }
 
 /* Whether a user who leaves was waiting for the rest of the response. Others want only its head, or

@@ -6,24 +6,19 @@
 #include <sys/timerfd.h>
 #include <unistd.h>
 
-#include "chaos/history/operation_id.h"
+#include "chaos/workload/crossings.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/rng.h"
-#include "net/client.h"
 
 #define MS_NS UINT64_C(1000000)
 #define SECOND_NS (1000 * MS_NS)
 
 enum {
-    /* One more than the resolvers of routing.h. It is a prime, so each user sends each request. */
-    USERS = 17,
-    ROUND_REQUESTS_MAX = 32,
-    IDLE_MS_MAX = 1000, /* less than any common server keeps an idle connection */
-    OWN_HEADERS_MAX = 5
+    USERS = CROSSINGS_USERS,
+    ROUND_JOURNEYS_MAX = 32,
+    IDLE_MS_MAX = 1000 /* less than any common server keeps an idle connection */
 };
-
-_Static_assert(+REQUEST_ID_LEN == +OPERATION_ID_TEXT_LEN, "{id} becomes an operation's id");
 
 struct sender {
     struct sender_config config;
@@ -33,23 +28,257 @@ struct sender {
     uv_poll_t timer;
     struct loop_task task;
     bool running;
-    uint64_t began_ns, first; /* the time and the number of this schedule's first request */
+    uint64_t began_ns, first; /* the time and the number of this schedule's first journey */
     struct sender_counts counts;
-    uint32_t open, open_max;
+    struct list journeys; /* the open ones */
+    uint32_t journey_count, request_count, request_max;
     struct rng rng;
-    struct buf text; /* the parts of one request */
+    struct crossings crossings;
+    struct journey_request request; /* the last one */
 };
 
-/* ---- One request ---- */
+struct open_journey {
+    struct list link;
+    struct sender *sender;
+    struct journey journey;
+    struct crossing crossing;
+    uint32_t user;
+    uint64_t began_ns, step_ns;     /* of its first try, and of its step's; 0: it is in a wait */
+    struct client_request *request; /* NULL: it pauses */
+    uint8_t region;                 /* of its last try */
+    bool has_tried, has_moved;      /* the second: its tries went to several Regions */
+    bool has_crossed, has_timer;
+    uv_timer_t timer;
+};
+
+/* ---- The end of a journey ---- */
+
+static struct operation row_since(const struct open_journey *open, uint64_t start_ns)
+{
+    struct operation row =
+        operation_make(OPERATION_UNFINISHED, start_ns, open->sender->config.loop->mono_ns, 0);
+    row.region = open->region & 15u;
+    row.crosses = open->crossing.step != NULL;
+    return row;
+}
+
+static uint32_t index_of(const struct open_journey *open)
+{
+    return (uint32_t)(open->journey.listed - open->sender->config.requests->at);
+}
+
+/* A journey is rejected if the service has not known what its earlier steps did. No time counts a
+ * crossing, so any failure after its move rejects it, unless a new fault has begun. */
+static void log_journey(struct open_journey *open, const struct step_result *result)
+{
+    struct sender *sender = open->sender;
+    struct operation row = row_since(open, open->began_ns);
+    const uint64_t ended_ns = sender->config.faults_ended_ns(sender->config.context);
+    const bool is_after_faults = ended_ns != 0 && ended_ns <= open->began_ns;
+    const bool is_later = open->journey.step > open->journey.listed->steps || open->has_crossed;
+    if (result != NULL && result->outcome == STEP_SERVED)
+        row.outcome = OPERATION_OK;
+    else if (result != NULL)
+        row.outcome =
+            (result->outcome == STEP_WRONG ? is_later : open->has_crossed && is_after_faults)
+                ? OPERATION_REJECTED
+                : OPERATION_FAILED;
+    journey_log_add_journey(sender->config.log, &open->journey, row, result);
+    if (row.outcome == OPERATION_OK && is_after_faults && !open->has_moved)
+        crossings_note_success(&sender->crossings, open->user, index_of(open), open->region);
+}
+
+static void free_journey(uv_handle_t *timer)
+{
+    free(container_of((uv_timer_t *)timer, struct open_journey, timer));
+}
+
+/* Without a result, the journey is unfinished. */
+static void end_journey(struct open_journey *open, const struct step_result *result)
+{
+    if (open->sender->config.log != NULL)
+        log_journey(open, result);
+    if (open->request != NULL)
+        client_cancel(open->request);
+    list_remove(&open->link);
+    open->sender->journey_count--;
+    journey_deinit(&open->journey);
+    if (open->has_timer)
+        uv_close((uv_handle_t *)&open->timer, free_journey);
+    else
+        free(open);
+}
+
+/* ---- Steps ---- */
+
+static void send_try(struct open_journey *open);
+
+static void on_paused(uv_timer_t *timer)
+{
+    struct open_journey *open = container_of(timer, struct open_journey, timer);
+    loop_refresh_time(open->sender->config.loop);
+    send_try(open);
+}
+
+static void send_after(struct open_journey *open, uint64_t ms)
+{
+    if (!open->has_timer)
+        check(uv_timer_init(&open->sender->config.loop->uv, &open->timer) == 0);
+    open->has_timer = true;
+    check(uv_timer_start(&open->timer, on_paused, ms, 0) == 0);
+}
+
+static bool repeats_step(const struct open_journey *open)
+{
+    return open->crossing.repeats && open->crossing.step == open->journey.step &&
+           !open->has_crossed;
+}
+
+/* `row` has the step's times. */
+static void end_step(struct open_journey *open, struct operation row,
+                     const struct step_result *result)
+{
+    struct sender *sender = open->sender;
+    struct journey *journey = &open->journey;
+    if (!row.crosses)
+        journey_log_add_step(sender->config.log, journey, row, result, &sender->config.log->steps);
+    if (!row.crosses && result->outcome == STEP_SERVED)
+        crossings_note_served(&sender->crossings, open->user, open->region);
+    open->step_ns = 0;
+    if (result->outcome == STEP_SERVED && repeats_step(open)) {
+        open->has_crossed = true;
+        send_try(open);
+    } else if (result->outcome != STEP_SERVED || journey_is_at_last_step(journey)) {
+        end_journey(open, result);
+    } else {
+        open->has_crossed |= ++journey->step == open->crossing.step && !open->crossing.repeats;
+        if (journey->step->wait_ns > 0)
+            send_after(open, journey->step->wait_ns / MS_NS);
+        else
+            send_try(open);
+    }
+}
+
+static struct step_result judge_response(struct open_journey *open,
+                                         const struct http_answer *answer, struct operation *row)
+{
+    const struct sender_config *config = &open->sender->config;
+    struct step_result result = journey_judge_status(answer);
+    row->status = result.status;
+    if (result.outcome != STEP_SERVED)
+        return result;
+    if (operation_is_redirect(row) &&
+        !journey_log_take_redirect(config->log, &open->journey,
+                                   http_answer_header(answer, "location"),
+                                   config->faults_ended_ns(config->context) == 0, row))
+        return (struct step_result){STEP_WRONG, result.status,
+                                    text_phrase("got a new redirect, with status %d", row->status)};
+    return journey_take_response(&open->journey, answer, config->loop->wall_ms, !repeats_step(open),
+                                 &config->log->owners);
+}
 
 static void on_done(void *context, const struct http_answer *answer)
 {
-    struct sender *sender = context;
-    sender->open--;
+    struct open_journey *open = context;
+    struct sender *sender = open->sender;
+    open->request = NULL;
+    sender->request_count--;
     sender->counts.late += !answer->sent && sender->running; /* the load balancer has not seen it */
+    if (sender->config.log == NULL) {
+        end_journey(open, NULL);
+        return;
+    }
+    struct operation row = row_since(open, open->step_ns);
+    const struct step_result result = judge_response(open, answer, &row);
+    if (result.outcome == STEP_UNSERVED &&
+        row.wait_ns + SENDER_RETRY_MS * MS_NS <= open->journey.step->retry_ns)
+        send_after(open, SENDER_RETRY_MS);
+    else
+        end_step(open, row, &result);
 }
 
-/* Makes a UUID of version 4. Its last group is the request's number, so no id occurs twice. */
+/* ---- Tries ---- */
+
+static void choose_region(struct open_journey *open)
+{
+    const struct sender_config *config = &open->sender->config;
+    const uint8_t region = open->crossing.step == NULL
+                               ? config->route(config->context, REQUEST_FIRST_USER + open->user)
+                           : open->has_crossed ? open->crossing.to
+                                               : open->crossing.from;
+    open->has_moved |= open->has_tried && region != open->region;
+    open->has_tried = true;
+    open->region = region;
+}
+
+static void turn_away(struct open_journey *open)
+{
+    const struct sender_config *config = &open->sender->config;
+    const struct client_call *call = &open->sender->request.call;
+    struct buf line cleanup(buf_deinit) = {0};
+    if (config->log != NULL) {
+        end_step(open, row_since(open, open->step_ns),
+                 &(struct step_result){STEP_UNSERVED, .why = {"found too many open requests"}});
+        return;
+    }
+    buf_printf(&line, "%.*s %.*s", (int)call->method.len, call->method.at, (int)call->path.len,
+               call->path.at);
+    config->turned_away(config->context, REQUEST_FIRST_USER + open->user, buf_view(&line));
+    end_journey(open, NULL);
+}
+
+static void add_header(struct journey_request *request, const char *name, struct bytes value)
+{
+    request->headers[request->call.header_count++] = (struct http_header){bytes_text(name), value};
+}
+
+static void send_request(struct open_journey *open)
+{
+    struct sender *sender = open->sender;
+    const struct journey_log *log = sender->config.log;
+    const struct listed_request *step = open->journey.step;
+    struct journey_request *request = &sender->request;
+    char user[DECIMAL_LEN_MAX], region[DECIMAL_LEN_MAX];
+    add_header(request, REQUEST_USER_HEADER,
+               bytes_make(user, decimal_encode(user, REQUEST_FIRST_USER + open->user)));
+    if (open->journey.listed->has_id)
+        add_header(request, REQUEST_OPERATION_HEADER, bytes_text(open->journey.id_text));
+    if (log != NULL) {
+        add_header(request, REQUEST_STEP_HEADER,
+                   bytes_text(journey_log_step_name(log, &open->journey)));
+        add_header(request, REQUEST_ROUTE_HEADER,
+                   bytes_make(region, decimal_encode(region, open->region)));
+    }
+    request->call.timeout_ms =
+        (step->timeout_ns != 0 ? step->timeout_ns : sender->config.timeout_ns) / MS_NS;
+    request->call.once = true;
+    request->call.drops_headers = log == NULL;
+    request->call.drops_body = !step->reads_body;
+    sender->request_count++;
+    open->request = client_send(sender->users[open->user], &request->call, on_done, open);
+}
+
+static void send_try(struct open_journey *open)
+{
+    struct sender *sender = open->sender;
+    struct step_result unfit;
+    if (open->step_ns == 0)
+        open->step_ns = sender->config.loop->mono_ns;
+    if (sender->config.log != NULL)
+        choose_region(open);
+    if (!journey_make_request(&open->journey, sender->config.loop->wall_ms, &sender->request,
+                              &unfit))
+        end_step(open, row_since(open, open->step_ns), &unfit);
+    else if (sender->request_count == sender->request_max ||
+             sender->journey_count > JOURNEYS_OPEN_MAX)
+        turn_away(open);
+    else
+        send_request(open);
+}
+
+/* ---- The start of a journey ---- */
+
+/* Makes a UUID of version 4. Its last group is the journey's number, so no id occurs twice. */
 static void make_id(struct sender *sender, uint64_t number, char ret[REQUEST_ID_LEN + 1])
 {
     const uint64_t luck = rng_next(&sender->rng);
@@ -58,69 +287,44 @@ static void make_id(struct sender *sender, uint64_t number, char ret[REQUEST_ID_
              (unsigned)(0x8000 | (luck >> 28 & 0x3fff)), number & UINT64_C(0xffffffffffff));
 }
 
-/* Fills the id into each of the parts, which then lie in sender->text. */
-static void fill_parts(struct sender *sender, uint64_t number, struct bytes **parts, uint32_t count)
+static struct open_journey *open_journey(struct sender *sender, uint64_t number, uint32_t index,
+                                         struct crossing crossing)
 {
+    struct open_journey *open = xmalloc(sizeof(*open));
     char id[REQUEST_ID_LEN + 1];
+    *open = (struct open_journey){.sender = sender,
+                                  .crossing = crossing,
+                                  .user = (uint32_t)(number % USERS),
+                                  .began_ns = sender->config.loop->mono_ns};
     make_id(sender, number, id);
-    buf_reset(&sender->text);
-    for (uint32_t i = 0; i < count; i++) {
-        size_t before = sender->text.len;
-        request_fill(*parts[i], id, &sender->text);
-        parts[i]->len = sender->text.len - before;
-    }
-    for (size_t i = 0, offset = 0; i < count; offset += parts[i++]->len)
-        parts[i]->at = sender->text.at + offset;
+    journey_init(&open->journey, &sender->config.requests->at[index], id, open->user);
+    list_append(&sender->journeys, &open->link);
+    sender->journey_count++;
+    return open;
 }
 
-static void add_default(const struct request_list *list, const char *name, const char *value,
-                        struct http_header *headers, uint32_t *count)
+/* A crossing takes the turn of an ordinary journey, so that its user is no busier than usual. It
+ * takes only every other turn, so that the ordinary ones still show whether users are served. */
+static void begin_journey(struct sender *sender, uint64_t number)
 {
-    if (request_list_find_header(list, name) == NULL)
-        headers[(*count)++] = (struct http_header){bytes_text(name), bytes_text(value)};
+    const struct sender_config *config = &sender->config;
+    const uint32_t index = (uint32_t)(number % config->requests->count);
+    const bool may_cross = config->log != NULL && number / config->requests->count % 2 == 0 &&
+                           config->faults_ended_ns(config->context) != SENDER_UNDER_FAULT;
+    send_try(open_journey(sender, number, index,
+                          may_cross ? crossings_take(&sender->crossings, config->requests, index)
+                                    : (struct crossing){0}));
 }
 
-static void send_request(struct sender *sender, uint64_t number)
+void sender_copy_steps(const struct sender *sender, struct operation_log *to)
 {
-    const struct request_list *list = sender->config.requests;
-    const struct listed_request *request = &list->at[number % list->count];
-    struct http_header headers[REQUEST_LIST_MAX + OWN_HEADERS_MAX];
-    struct client_call call = {request->method, request->path,
-                               headers,         list->header_count,
-                               request->body,   .timeout_ms = sender->config.timeout_ns / MS_NS,
-                               .once = true,    .drops_body = true};
-    struct bytes *parts[REQUEST_LIST_MAX + 3] = {&call.path, &call.body};
-    char user[DECIMAL_LEN_MAX];
-    for (uint32_t i = 0; i < list->header_count; i++)
-        headers[i] = (struct http_header){list->headers[i].name, list->headers[i].value};
-    if (request->has_id)
-        headers[call.header_count++] = (struct http_header){bytes_literal(REQUEST_OPERATION_HEADER),
-                                                            bytes_literal(REQUEST_ID_MARK)};
-    for (uint32_t i = 0; i < call.header_count; i++)
-        parts[i + 2] = &headers[i].value;
-    fill_parts(sender, number, parts, call.header_count + 2);
-    headers[call.header_count++] = (struct http_header){
-        bytes_literal(REQUEST_USER_HEADER),
-        bytes_make(user, decimal_encode(user, REQUEST_FIRST_USER + number % USERS))};
-    add_default(list, "user-agent", "tidemark", headers, &call.header_count);
-    add_default(list, "accept", "*/*", headers, &call.header_count);
-    if (call.body.len > 0)
-        add_default(list, "content-type", "application/json", headers, &call.header_count);
-    sender->open++;
-    client_send(sender->users[number % USERS], &call, on_done, sender);
-}
-
-static void turn_away(struct sender *sender, uint64_t number)
-{
-    const struct request_list *list = sender->config.requests;
-    struct listed_request request = list->at[number % list->count];
-    struct buf line cleanup(buf_deinit) = {0};
-    fill_parts(sender, number, (struct bytes *[]){&request.path}, 1);
-    buf_append_bytes(&line, request.method);
-    buf_append_u8(&line, ' ');
-    buf_append_bytes(&line, request.path);
-    sender->config.turned_away(sender->config.context, REQUEST_FIRST_USER + number % USERS,
-                               buf_view(&line));
+    const struct journey_log *log = sender->config.log;
+    operation_log_copy(&log->steps, 0, to);
+    to->source = log->steps.source;
+    to->stopped_ns = sender->config.loop->mono_ns;
+    list_each_of(struct open_journey, open, &sender->journeys)
+        if (open->step_ns != 0 && open->crossing.step == NULL)
+            journey_log_add_step(log, &open->journey, row_since(open, open->step_ns), NULL, to);
 }
 
 /* ---- The schedule ---- */
@@ -139,7 +343,7 @@ static void set_timer(const struct sender *sender, uint64_t at_ns)
     check(timerfd_settime(sender->timer_fd, TFD_TIMER_ABSTIME, &time, NULL) == 0);
 }
 
-/* Counts the requests that are far too late. To send them all at once would flood the service. */
+/* Counts the journeys that are far too late. To begin them all at once would flood the service. */
 static void skip_overdue(struct sender *sender, uint64_t now_ns)
 {
     uint64_t limit_ns = next_due_ns(sender) + SENDER_SKIPPED_MS * MS_NS;
@@ -158,12 +362,9 @@ static void send_due(struct loop_task *task)
         return;
     const uint64_t now_ns = sender->config.loop->mono_ns;
     skip_overdue(sender, now_ns);
-    for (int i = 0; i < ROUND_REQUESTS_MAX && next_due_ns(sender) <= now_ns; i++) {
+    for (int i = 0; i < ROUND_JOURNEYS_MAX && next_due_ns(sender) <= now_ns; i++) {
         sender->counts.late += now_ns - next_due_ns(sender) > SENDER_LATE_MS * MS_NS;
-        if (sender->open < sender->open_max)
-            send_request(sender, sender->counts.due++);
-        else
-            turn_away(sender, sender->counts.due++);
+        begin_journey(sender, sender->counts.due++);
     }
     set_timer(sender, next_due_ns(sender));
 }
@@ -196,15 +397,16 @@ struct sender_counts sender_counts(const struct sender *sender)
 /* ---- Life ---- */
 
 /* An open request takes a descriptor here, two in the load balancer, and more at the front door. */
-static uint32_t find_open_max(const struct request_list *list)
+static uint32_t find_request_max(const struct request_list *list)
 {
     uint64_t open_max = (uint64_t)getdtablesize() / 8;
-    for (uint32_t i = 0; i < list->count; i++) {
-        struct buf body cleanup(buf_deinit) = {0};
-        request_fill(list->at[i].body, (char[REQUEST_ID_LEN]){0}, &body);
-        if (body.len * open_max > SENDER_OPEN_BYTES_MAX)
-            open_max = SENDER_OPEN_BYTES_MAX / body.len;
-    }
+    for (uint32_t i = 0; i < list->count; i++)
+        for (uint32_t j = 0; j < list->at[i].count; j++) {
+            struct buf body cleanup(buf_deinit) = {0};
+            request_fill_samples(&list->at[i].steps[j].body, &body);
+            if (body.len * open_max > SENDER_OPEN_BYTES_MAX)
+                open_max = SENDER_OPEN_BYTES_MAX / body.len;
+        }
     return open_max < SENDER_OPEN_MAX ? (uint32_t)open_max : SENDER_OPEN_MAX;
 }
 
@@ -214,14 +416,16 @@ struct sender *sender_new(const struct sender_config *config)
     *sender =
         (struct sender){.config = *config,
                         .timer_fd = timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC),
-                        .open_max = find_open_max(config->requests)};
+                        .request_max = find_request_max(config->requests)};
     loop_task_init(&sender->task, send_due);
+    list_init(&sender->journeys);
     rng_init(&sender->rng, config->seed);
     for (uint32_t i = 0; i < USERS; i++)
-        sender->users[i] =
-            client_new(config->loop, &(struct client_config){.address = config->address,
-                                                             .connections_max = SENDER_OPEN_MAX,
-                                                             .idle_ms_max = IDLE_MS_MAX});
+        sender->users[i] = client_new(
+            config->loop, &(struct client_config){.address = config->address,
+                                                  .connections_max = SENDER_OPEN_MAX,
+                                                  .answer_bytes_max = JOURNEY_RESPONSE_BYTES_MAX,
+                                                  .idle_ms_max = IDLE_MS_MAX});
     check(uv_poll_init(&config->loop->uv, &sender->timer, sender->timer_fd) == 0);
     check(uv_poll_start(&sender->timer, UV_READABLE, on_timer) == 0);
     return sender;
@@ -231,7 +435,7 @@ static void on_closed(uv_handle_t *handle)
 {
     struct sender *sender = container_of((uv_poll_t *)handle, struct sender, timer);
     close(sender->timer_fd);
-    buf_deinit(&sender->text);
+    buf_deinit(&sender->request.text);
     free(sender);
 }
 
@@ -241,6 +445,13 @@ void sender_free(struct sender *sender)
         return;
     sender->running = false;
     loop_task_cancel(&sender->task);
+    const struct request_list *list = sender->config.requests;
+    uint64_t number = sender->counts.due;
+    for (uint32_t i = 0; i < list->count; i++)
+        for (struct crossing due; (due = crossings_take(&sender->crossings, list, i)).step != NULL;)
+            (void)open_journey(sender, number++, i, due);
+    list_each_of(struct open_journey, open, &sender->journeys)
+        end_journey(open, NULL);
     for (uint32_t i = 0; i < USERS; i++)
         client_free(sender->users[i]);
     uv_close((uv_handle_t *)&sender->timer, on_closed);

@@ -65,7 +65,10 @@ void text_percent_encode(const char *from, struct buf *to)
         uint8_t c = (uint8_t)*from;
         bool plain = (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'z') ||
                      c == '-' || c == '_' || c == '.';
-        buf_printf(to, plain ? "%c" : "%%%02X", c);
+        if (plain)
+            buf_append_u8(to, c);
+        else
+            buf_printf(to, "%%%02X", c);
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include "chaos/checker/checks/checks.h"
 
+#include "chaos/checker/measure/journey_story.h"
 #include "conflict/base/array.h"
 
 enum outcome_exit check_exit(enum scenario_check check, enum check_result result)
@@ -61,7 +62,8 @@ bool checks_know_subject(const struct outcome *outcome, const struct waiver *wai
     return waiver->subject == NULL ||
            (subjects & SUBJECT_TABLE && has_table(evidence, waiver->subject)) ||
            (subjects & SUBJECT_OPERATION &&
-            has_operation(&evidence->operations, waiver->subject)) ||
+            (has_operation(&evidence->operations, waiver->subject) ||
+             has_operation(&evidence->journeys, waiver->subject))) ||
            (subjects & SUBJECT_FUNCTION && evidence_has_function(evidence, waiver->subject));
 }
 
@@ -137,11 +139,16 @@ void check_take_harm(struct check_finding *finding, enum harm harm, const char *
 {
     const uint32_t first = finding->count;
     struct outcome *outcome = finding->outcome;
-    const struct operation_log *log = &outcome->evidence->operations;
+    const struct operation_log *log = evidence_whole_operations(outcome->evidence);
+    const bool of_journeys = log == &outcome->evidence->journeys;
     uint32_t(*counts)[2] cleanup(array_free) = xcalloc(OPERATION_TEXTS_MAX + 1, sizeof(*counts));
+    const struct operation *examples[OPERATION_TEXTS_MAX + 1] = {0};
     for (uint32_t i = 0; i < outcome->affected.count; i++) {
         const struct affected_operation *each = &outcome->affected.at[i];
-        counts[log->rows[each->row].name][each->doubtful] += each->harm == harm;
+        const struct operation *row = &log->rows[each->row];
+        counts[row->name][each->doubtful] += each->harm == harm;
+        if (each->harm == harm && examples[row->name] == NULL)
+            examples[row->name] = row;
     }
     for (uint16_t name = 1; name <= OPERATION_TEXTS_MAX; name++) {
         const bool doubtful = counts[name][false] == 0;
@@ -149,12 +156,16 @@ void check_take_harm(struct check_finding *finding, enum harm harm, const char *
         if (count == 0)
             continue;
         const char *subject = operation_texts_get(&log->names, name);
-        check_add(finding, (struct check_problem){
-                               doubtful ? CHECK_UNKNOWN : CHECK_FAILED, subject, count,
-                               outcome_text(outcome, "%s%s of %s %s.", doubtful ? "Perhaps " : "",
-                                            text_counted(count, "successful operation").text,
-                                            subject, harm_text),
-                               advice, .metric = SCENARIO_METRIC_COUNT});
+        const char *story = of_journeys ? journey_story_tell(outcome, examples[name]).text : "";
+        check_add(finding,
+                  (struct check_problem){
+                      doubtful ? CHECK_UNKNOWN : CHECK_FAILED, subject, count,
+                      outcome_text(outcome, "%s%s of %s %s.%s%s", doubtful ? "Perhaps " : "",
+                                   text_counted(count, of_journeys ? "successful journey"
+                                                                   : "successful operation")
+                                       .text,
+                                   subject, harm_text, *story != 0 ? " " : "", story),
+                      advice, .metric = SCENARIO_METRIC_COUNT});
     }
     check_sort_since(finding, first);
 }

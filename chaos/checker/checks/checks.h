@@ -21,6 +21,7 @@ struct check_problem {
     struct outcome_check *checker;    /* likewise */
     const struct waiver *waiver;      /* that covers it, or NULL; check_add finds it */
     bool has_output;                  /* the logs of the user's commands explain it */
+    const char *cause; /* a code for programs, if the check has chosen among several advices */
 };
 
 struct check_finding {

@@ -39,7 +39,11 @@ static void check_repeats(struct check_finding *finding)
 void check_of_duplicates(struct check_finding *finding)
 {
     check_repeats(finding);
-    check_take_harm(finding, HARM_DUPLICATED, "stored more items than usual",
-                    "Retry with the same key, because a write that got an error may have taken "
-                    "effect.");
+    check_take_harm(
+        finding, HARM_DUPLICATED, "stored more items than usual",
+        finding->outcome->evidence->journeys.count > 0
+            ? "Make each item's key from the request, such as from its idempotency key, so that a "
+              "repeat writes the same item. A lookup in the local Region can miss the first write."
+            : "Retry with the same key, because a write that got an error may have taken "
+              "effect.");
 }

@@ -5,14 +5,21 @@
 
 #include "chaos/checker/measure/overwrites.h"
 #include "chaos/checker/checks/checks.h"
+#include "chaos/checker/measure/journey_story.h"
 #include "conflict/base/array.h"
 
 #define ADVICE                                                                                     \
     "Write each item in one Region at a time: use home rules, fence the failback until "           \
     "replication has caught up, or use a strong table."
+#define OWN_JOURNEY_ADVICE                                                                         \
+    "Let a repeated step write the same item, with no condition, no new time and no random "       \
+    "value, and let no step change an earlier step's item. Otherwise use home rules or a strong "  \
+    "table."
 
 struct table_damage {
     uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */
+    uint64_t by_own_journey;                 /* further overwritten ones, which are certain */
+    const struct operation *journey;         /* the first of those journeys */
 };
 
 /* Whether the write's Region stopped serving before the rival, made elsewhere, had ended. */
@@ -58,6 +65,32 @@ static bool has_missed_stranded(const struct outcome *outcome, const struct hist
            was_stranded(outcome->evidence, &outcome->history.ops[maker], deletion);
 }
 
+/* Returns NULL unless one journey has made both writes. It then returns `known`, or without that
+ * looks the journey up. */
+static const struct operation *find_journey(const struct outcome *outcome, uint32_t loser,
+                                            uint32_t winner, const struct operation *known)
+{
+    const struct operation_log *log = &outcome->evidence->journeys;
+    const struct versions_claim *a, *b;
+    if (winner == VERSIONS_NO_OP || versions_find_claims(outcome->versions, loser, &a) != 1 ||
+        versions_find_claims(outcome->versions, winner, &b) != 1 ||
+        operation_id_compare(&a->id, &b->id) != 0)
+        return NULL;
+    for (uint32_t i = 0; known == NULL && log->ids != NULL && i < log->count; i++)
+        if (operation_id_compare(&log->ids[i], &a->id) == 0)
+            return &log->rows[i];
+    return known;
+}
+
+static void count_overwrite(const struct outcome *outcome, const struct missing_write *write,
+                            uint32_t winner, struct table_damage *table)
+{
+    const struct operation *journey =
+        write->doubtful ? NULL : find_journey(outcome, write->op, winner, table->journey);
+    table->journey = journey != NULL ? journey : table->journey;
+    ++*(journey != NULL ? &table->by_own_journey : &table->overwritten[write->doubtful]);
+}
+
 static void count_damage(const struct outcome *outcome, struct table_damage *tables)
 {
     const struct missing_writes *missing = &outcome->missing;
@@ -67,7 +100,7 @@ static void count_damage(const struct outcome *outcome, struct table_damage *tab
         const struct missing_write *write = &missing->at[i];
         if (write->reason == MISSING_OVERWRITTEN &&
             !is_harmless(outcome, write, overwrites[i].winner))
-            tables[ops[write->op].table].overwritten[write->doubtful]++;
+            count_overwrite(outcome, write, overwrites[i].winner, &tables[ops[write->op].table]);
     }
     for (uint32_t i = 0; i < missing->finding_count; i++) {
         const struct missing_finding *found = &missing->findings[i];
@@ -94,6 +127,25 @@ static void add_damage(struct check_finding *finding, const char *table, const u
                                               text, ADVICE, .metric = metric});
 }
 
+static void add_own_journeys(struct check_finding *finding, const char *table,
+                             const struct table_damage *damage)
+{
+    struct outcome *outcome = finding->outcome;
+    if (damage->journey == NULL ||
+        outcome_has_table_threshold(outcome, METRIC_LOST_UPDATES, table) ||
+        outcome_has_table_threshold(outcome, METRIC_MISSING, table))
+        return;
+    check_add(
+        finding,
+        (struct check_problem){
+            CHECK_FAILED, table, damage->by_own_journey,
+            outcome_text(outcome,
+                         "In table %s, journeys overwrote %s of their own from another Region. %s",
+                         table, text_counted(damage->by_own_journey, "confirmed write").text,
+                         journey_story_tell(outcome, damage->journey).text),
+            OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});
+}
+
 void check_of_overwrites(struct check_finding *finding)
 {
     const struct outcome *outcome = finding->outcome;
@@ -111,6 +163,7 @@ void check_of_overwrites(struct check_finding *finding)
         xcalloc(versions->name_count + 1, sizeof(*tables));
     count_damage(outcome, tables);
     for (uint32_t i = 1; i < versions->name_count; i++) {
+        add_own_journeys(finding, versions->names[i].text, &tables[i]);
         add_damage(finding, versions->names[i].text, tables[i].overwritten, METRIC_LOST_UPDATES);
         add_damage(finding, versions->names[i].text, tables[i].resurrected, METRIC_RESURRECTED);
     }

@@ -36,7 +36,8 @@ struct study {
 static bool is_success(const struct study *study, const struct operation *row)
 {
     return row->outcome == OPERATION_OK && operation_log_id(study->log, row) != NULL &&
-           measure_operation(study->outcome, row).outcome == OPERATION_OK;
+           (study->log != &study->outcome->evidence->operations ||
+            measure_operation(study->outcome, row).outcome == OPERATION_OK);
 }
 
 /* Whether all its writes were searched for its id. */
@@ -166,6 +167,21 @@ static void judge_successes(struct study *study)
 
 /* ---- All ---- */
 
+/* The earlier steps of a rejected journey have succeeded, so their losses are listed too. */
+static void excuse_journeys(struct study *study)
+{
+    struct outcome *outcome = study->outcome;
+    const struct operation_log *log = &outcome->evidence->journeys;
+    outcome->affected.excused = arena_calloc(&outcome->arena, (size_t)log->count + 1, sizeof(bool));
+    operations_each(row, log) {
+        if (row->outcome != OPERATION_REJECTED || operation_log_id(log, row) == NULL)
+            continue;
+        (void)affected_trace(&study->tracer, row, AFFECTED_ALL_TABLES);
+        affected_add_losses(&study->tracer);
+        outcome->affected.excused[row - log->rows] = affected_was_stranded(&study->tracer);
+    }
+}
+
 static int by_harm(const void *a, const void *b, void *rows)
 {
     const struct affected_operation *x = a, *y = b;
@@ -182,7 +198,8 @@ static void sum_up(struct outcome *outcome)
     struct affected *all = &outcome->affected;
     const struct versions_claim *claims;
     if (all->count > 1)
-        qsort_r(all->at, all->count, sizeof(*all->at), by_harm, outcome->evidence->operations.rows);
+        qsort_r(all->at, all->count, sizeof(*all->at), by_harm,
+                evidence_whole_operations(outcome->evidence)->rows);
     for (uint32_t i = 0; i < all->count; i++)
         all->counts[all->at[i].harm][all->at[i].doubtful]++;
     for (uint32_t i = 0; i < outcome->missing.count; i++)
@@ -208,7 +225,7 @@ static void conclude(const struct outcome *outcome, struct verdict *verdict)
 
 bool affected_judge(struct outcome *outcome, struct verdict *ret)
 {
-    const struct operation_log *log = &outcome->evidence->operations;
+    const struct operation_log *log = evidence_whole_operations(outcome->evidence);
     verdict_init(ret);
     if (log->ids == NULL || outcome->evidence->ids_since_ns == 0 ||
         measure_check(outcome, CHECKER_RPO) == NULL)
@@ -227,6 +244,7 @@ bool affected_judge(struct outcome *outcome, struct verdict *ret)
         study.traces[row - log->rows] = affected_trace(&study.tracer, row, AFFECTED_ALL_TABLES);
         affected_add_losses(&study.tracer);
     }
+    excuse_journeys(&study);
     if (!outcome->evidence->tally.has_gap && study.outage_ns != UINT64_MAX) {
         learn_habits(&study);
         list_refusals(&study);

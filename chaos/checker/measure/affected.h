@@ -3,8 +3,9 @@
 #define CHECKER_MEASURE_AFFECTED_H
 
 /* The operations that succeeded for their users, although something went wrong with their writes.
- * A write belongs to an operation if its request holds the operation's id.
- * docs/reference/affected-operations.md has the definitions, and the code has no other rule. */
+ * A write belongs to an operation if its request holds the operation's id. A whole journey is one
+ * operation here. docs/reference/affected-operations.md has the definitions, and the code has no
+ * other rule. */
 
 #include "chaos/checker/verdict.h"
 
@@ -24,7 +25,7 @@ enum { AFFECTED_STORES_MIN = 5 }; /* the successes that show what a name usually
 struct affected_operation {
     const uint32_t *writes; /* in the history: one for each item that it concerns */
     uint32_t write_count;
-    uint32_t row; /* of the evidence's operations */
+    uint32_t row; /* of evidence_whole_operations */
     uint8_t harm;
     bool doubtful;
 };
@@ -36,6 +37,7 @@ struct affected {
     uint32_t successes;             /* that have an id */
     uint32_t checked;               /* those of them whose name stores */
     uint32_t unowned;               /* missing writes that hold no id */
+    bool *excused; /* by row: a rejected journey that affected_was_stranded; may be NULL */
 };
 
 struct outcome;
@@ -78,11 +80,13 @@ struct affected_trace {
 void affected_tracer_init(struct affected_tracer *tracer);
 void affected_tracer_deinit(struct affected_tracer *tracer);
 /* Looks up the writes of an operation that has an id, and counts its items in these tables. The
- * next two functions are about that operation. */
+ * next functions are about that operation. */
 struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row,
                                      uint64_t tables);
 /* Adds the operation once for each way in which its writes went missing. */
 void affected_add_losses(struct affected_tracer *tracer);
+/* Whether one of its writes had not replicated when its Region stopped serving. */
+bool affected_was_stranded(const struct affected_tracer *tracer);
 /* Adds it with the items that it has counted if it is duplicated, or else has failed to write. */
 void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful);
 

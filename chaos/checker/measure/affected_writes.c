@@ -3,7 +3,7 @@
 
 #include "chaos/checker/measure/affected.h"
 
-#include "chaos/checker/measure/outcome.h"
+#include "chaos/checker/measure/measure.h"
 #include "conflict/base/array.h"
 #include "conflict/base/search.h"
 
@@ -226,7 +226,8 @@ struct affected_trace affected_trace(struct affected_tracer *tracer, const struc
     struct affected_trace trace = {0};
     tracer->row = row;
     tracer->tables = tables;
-    if (list_writes(tracer, operation_log_id(&tracer->outcome->evidence->operations, row)))
+    if (list_writes(tracer,
+                    operation_log_id(evidence_whole_operations(tracer->outcome->evidence), row)))
         trace = (struct affected_trace){row->end_ns, .uncounted = true};
     for (uint32_t first = 0, end; first < tracer->write_count; first = end)
         trace_item(tracer, first, end = end_of_item(tracer, first), &trace);
@@ -287,7 +288,8 @@ static struct affected_operation *add_entry(struct affected_tracer *tracer, enum
     struct affected_operation *entry = arena_add(&outcome->arena, all->at, all->count, all->cap);
     *ret_writes = arena_array(&outcome->arena, uint32_t, tracer->write_count + 1);
     *entry = (struct affected_operation){
-        *ret_writes, .row = (uint32_t)(tracer->row - outcome->evidence->operations.rows),
+        *ret_writes,
+        .row = (uint32_t)(tracer->row - evidence_whole_operations(outcome->evidence)->rows),
         .harm = (uint8_t)harm, .doubtful = true};
     return entry;
 }
@@ -308,6 +310,33 @@ void affected_add_losses(struct affected_tracer *tracer)
             writes[entry->write_count++] = index_of(tracer, write);
         }
     }
+}
+
+/* Nothing records what the others had when a Region that lives on was cut off. So there any write
+ * counts if the operation ended elsewhere during that fault. */
+static bool was_cut_off(const struct affected_tracer *tracer, const struct history_op *write)
+{
+    const struct evidence *evidence = tracer->outcome->evidence;
+    for (uint32_t i = 0; i < evidence->fault_count; i++) {
+        const struct evidence_fault *fault = &evidence->faults[i];
+        if ((measure_cuts_off_region(fault) || fault->verb == VERB_REPLICATION_PAUSE) &&
+            !scenario_verb_has(fault->verb, VERB_KILLS) &&
+            fault->regions >> history_writer(write) & 1 &&
+            history_writer(write) != tracer->row->region && tracer->row->end_ns >= fault->from_ns &&
+            (fault->to_ns == 0 || write->invoke_ns < fault->to_ns))
+            return true;
+    }
+    return false;
+}
+
+bool affected_was_stranded(const struct affected_tracer *tracer)
+{
+    for (uint32_t i = 0; i < tracer->write_count; i++) {
+        const uint8_t harm = tracer->fates[index_of(tracer, &tracer->writes[i])].harm;
+        if (harm == HARM_LOST || harm == HARM_STRANDED || was_cut_off(tracer, tracer->writes[i].op))
+            return true;
+    }
+    return false;
 }
 
 void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful)

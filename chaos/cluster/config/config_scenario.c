@@ -415,6 +415,10 @@ const char *config_without_values(struct bytes scenario, const char *file, struc
     const struct node *root = parse(&arena, &text);
     bool had_values = keep_names(&arena, node_find(root, "env"), "=");
     had_values |= keep_names(&arena, node_find(node_find(root, "workload"), "headers"), ":");
+    for (const struct node *journey = node_find_first(node_find(root, "workload"), "journeys");
+         journey != NULL; journey = journey->next)
+        for (const struct node *step = journey->first; step != NULL; step = step->next)
+            had_values |= keep_names(&arena, node_find(step, "headers"), ":");
     const bool has_files = node_find(root, "values_from") != NULL;
     json_t *changes cleanup(json_release) =
         file != NULL ? json_pack("{s:[o]}", "values_from", text_json_new(file))

@@ -231,8 +231,9 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
 
 static bool is_command_or_request(const char *path)
 {
-    return fnmatch("@(workload.exec|workload.requests|service.exec|setup|check|phases*.run)", path,
-                   FNM_EXTMATCH) == 0;
+    return fnmatch("@(workload.exec|workload.requests|workload.journeys*|service.exec|setup|check|"
+                   "phases*.run)",
+                   path, FNM_EXTMATCH) == 0;
 }
 
 /* Only says that a command or a request differs, because it may hold a secret. */

@@ -134,6 +134,25 @@ static bool is_problem(const struct row *row, const char *code)
     return false;
 }
 
+/* Lists the journeys that have a crossing to make, and have made none or not all. Where the users
+ * stayed in one Region, there was no failback to miss. */
+static json_t *list_uncrossed(const struct outcome *outcome)
+{
+    const struct scenario_journeys journeys = outcome->scenario->workload.journeys;
+    const struct operation_log *log = &outcome->evidence->journeys;
+    json_t *names = json_array();
+    for (uint32_t i = 0; i < journeys.count && outcome->users.moved; i++) {
+        const struct scenario_journey *journey = &journeys.at[i];
+        bool crossed = journey->step_count == 1 && journey->steps->retry_ns == 0, failed = false;
+        operations_each(row, log)
+            if (row->crosses && strcmp(operation_name(log, row), journey->name) == 0)
+                *(row->outcome == OPERATION_FAILED ? &failed : &crossed) = true;
+        if (failed || !crossed)
+            json_array_append_new(names, json_string(journey->name));
+    }
+    return names;
+}
+
 /* A run that has not reached its outage has no figure that a remark could be about. */
 static void add_remarks(struct row_reader *reader, bool has_setup)
 {
@@ -146,6 +165,9 @@ static void add_remarks(struct row_reader *reader, bool has_setup)
     if (outcome->affected.successes == 0 && outcome->evidence->tally.promised > 0 &&
         outcome->operations.figures.counts[OPERATION_OK] > 0)
         json_array_append_new(notes, note_new(NOTE_IDS_UNTESTED));
+    json_t *uncrossed cleanup(json_decrefp) = list_uncrossed(outcome);
+    if (json_array_size(uncrossed) > 0)
+        json_array_append_new(notes, note_new(NOTE_CROSSINGS_UNTESTED, json_incref(uncrossed)));
     row->remarks = arena_array(&row->arena, struct row_remark, json_array_size(notes));
     json_each(note, notes) {
         const enum note_use use = note_row_of(note)->use;

@@ -215,6 +215,8 @@ static void take_finding(struct row *row, const struct check_finding *finding)
                       "subject", row_keep(row, problem->subject), "count",
                       problem->count > 0 ? json_integer((json_int_t)problem->count) : NULL, "text",
                       row_keep(row, problem->text));
+        if (problem->cause != NULL)
+            note_set_text(json, "cause", problem->cause);
         if (problem->waiver != NULL)
             note_set_text(json, "waiver", problem->waiver->text);
         json_array_append_new(check->problems, json);

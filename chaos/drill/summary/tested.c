@@ -78,12 +78,18 @@ static void append_service(const struct scenario *scenario, struct buf *to)
 static void append_requests(const struct scenario *scenario, struct buf *to)
 {
     const struct scenario_workload *workload = &scenario->workload;
-    if (workload->requests.count == 0)
+    if (!scenario_has_sender(workload))
         return;
-    buf_printf(to, "%g request%s a second: ", workload->rate, workload->rate == 1 ? "" : "s");
+    buf_printf(to, "%g %s%s a second: ", workload->rate,
+               workload->journeys.count > 0 ? "journey" : "request",
+               workload->rate == 1 ? "" : "s");
     struct mask *mask = run_mask_new(scenario); /* a path may repeat a value */
     append_starts(mask, workload->requests, true, " \t\r\n?", to);
     mask_free(mask);
+    for (uint32_t i = 0; i < workload->journeys.count; i++)
+        buf_printf(to, "%s%s (%s)", i + workload->requests.count > 0 ? ", " : "",
+                   workload->journeys.at[i].name,
+                   text_counted(workload->journeys.at[i].step_count, "step").text);
     if (workload->headers.count > 0)
         buf_append_text(to, ". Headers: ");
     append_starts(NULL, workload->headers, false, ":", to);

@@ -34,6 +34,7 @@ void evidence_deinit(struct evidence *evidence)
     incidents_deinit(&evidence->incidents);
     balancer_log_deinit(&evidence->balancer_log);
     operation_log_deinit(&evidence->operations);
+    operation_log_deinit(&evidence->journeys);
     operation_log_deinit(&evidence->requests);
     history_deinit(&evidence->history);
     history_deinit(&evidence->unjudged.history);
@@ -44,7 +45,10 @@ void evidence_deinit(struct evidence *evidence)
 void evidence_take_reported(struct evidence *evidence, struct operation_log reported)
 {
     check(evidence->operations.source != OPERATIONS_OF_PROGRAM);
-    evidence->requests = evidence->operations;
+    if (evidence->requests.source == OPERATIONS_NONE)
+        evidence->requests = evidence->operations;
+    else
+        operation_log_deinit(&evidence->operations);
     evidence->operations = reported;
 }
 

@@ -94,6 +94,7 @@ struct evidence_event {
 /* Why a drill has stopped before its outage, and a note of the load of its tables. */
 #define EVIDENCE_SETUP "setup"
 #define EVIDENCE_SETUP_OPERATIONS EVIDENCE_SETUP "-operations"
+#define EVIDENCE_SETUP_JOURNEY EVIDENCE_SETUP "-journey"
 #define EVIDENCE_SETUP_UNREPORTED EVIDENCE_SETUP "-unreported"
 #define EVIDENCE_SETUP_CALLS EVIDENCE_SETUP "-calls"
 #define EVIDENCE_SETUP_UNSERVED EVIDENCE_SETUP "-unserved"
@@ -342,9 +343,14 @@ struct evidence {
     /* The load balancer's requests, unless they are `operations`. Read them by evidence_requests.
      */
     struct operation_log requests;
-    struct incidents incidents; /* with `--until`, also those after the span */
-    struct evidence_triggers {  /* changes, over all Lambda functions, at the end of a run */
-        bool counted, partial;  /* partial: `never` may be too low */
+    /* Each whole journey of the sender, whose steps are `operations`. It is rejected if a later
+     * step got a wrong response, and has the Region of its last try. The steps of one that crosses
+     * are only among the requests. */
+    struct operation_log journeys;
+    struct key_owners *key_owners; /* borrowed until the journal is saved; may be NULL */
+    struct incidents incidents;    /* with `--until`, also those after the span */
+    struct evidence_triggers {     /* changes, over all Lambda functions, at the end of a run */
+        bool counted, partial;     /* partial: `never` may be too low */
         uint64_t twice, never, lost;
         bool left_out; /* a template's trigger was not made, so all counts are lower bounds */
         uint64_t perhaps_twice, perhaps_lost; /* further ones, which are in doubt */
@@ -397,11 +403,19 @@ static inline bool evidence_is_of_drill(const struct evidence *evidence)
 /* The requests of a service's users. The log is empty if there is no service. */
 static inline const struct operation_log *evidence_requests(const struct evidence *evidence)
 {
-    return evidence->operations.source == OPERATIONS_OF_BALANCER ? &evidence->operations
-                                                                 : &evidence->requests;
+    return evidence->operations.source == OPERATIONS_OF_BALANCER &&
+                   evidence->requests.source == OPERATIONS_NONE
+               ? &evidence->operations
+               : &evidence->requests;
 }
-/* Takes over the operations that the users have reported. They give the failover time in place of
- * the load balancer's requests, which the evidence keeps. */
+/* The operations whose items count together: whole journeys, if there are any. */
+static inline const struct operation_log *evidence_whole_operations(const struct evidence *evidence)
+{
+    return evidence->journeys.source != OPERATIONS_NONE ? &evidence->journeys
+                                                        : &evidence->operations;
+}
+/* Takes over the operations that the users or the sender have reported. They give the failover time
+ * in place of the load balancer's requests, which the evidence keeps. */
 void evidence_take_reported(struct evidence *evidence, struct operation_log reported);
 /* A text in its arena. */
 const char *evidence_text(struct evidence *evidence, const char *format, ...)

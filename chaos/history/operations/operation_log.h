@@ -48,6 +48,7 @@ struct operation {
     uint16_t status;      /* of the load balancer: of a whole response, or of any 5xx; 0: unknown */
     uint16_t
         location; /* of the load balancer: the number of a redirect's path in the log's texts */
+    bool crosses; /* of a whole journey: Tidemark has made it change Region */
 };
 
 /* Numbers the distinct texts from 1 on. All zero: empty. */

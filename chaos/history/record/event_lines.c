@@ -82,6 +82,7 @@ static const struct line_field run_fields[] = {
      .offset = offsetof(struct evidence, balancer_log.forgotten_ns),
      .type = LINE_MOMENT},
     {LINE_OF(evidence, requests.source), .type = LINE_NAME, .names = operation_sources},
+    {LINE_OF(evidence, journeys.source), .type = LINE_NAME, .names = operation_sources},
     {LINE_OF(evidence, requests.forgotten_ns), .type = LINE_MOMENT},
     {LINE_OF(evidence, operations.source), .type = LINE_NAME, .names = operation_sources},
     {LINE_OF(evidence, operations.stopped_ns), .type = LINE_MOMENT},

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Writes and reads the lines of operations.ndjson and requests.ndjson. A run may have millions, so
- * they are written without the tables of lines.h, which build a tree for each line. Compressing
- * them would take a quarter of the judge's time. */
+/* Writes and reads the lines of operations.ndjson, requests.ndjson and journeys.ndjson. A run may
+ * have millions, so they are written without the tables of lines.h, which build a tree for each
+ * line. Compressing them would take a quarter of the judge's time. */
 
 #include <inttypes.h>
 
@@ -61,6 +61,7 @@ void operation_lines_write(const struct operation_log *log, struct saved_sink *s
             operation_id_print(operation_log_id(log, row), &sink->to);
             buf_append_u8(&sink->to, '"');
         }
+        buf_append_text(&sink->to, row->crosses ? ",\"crosses\":true" : "");
         if (row->count > 1)
             buf_printf(&sink->to, ",\"count\":%" PRIu32 ",\"wait_ns\":%" PRIu64,
                        (uint32_t)row->count, row->wait_ns);
@@ -138,6 +139,7 @@ bool operation_line_read(const struct lines *lines, struct operation_log *log, s
         operation_make(outcome, 0, 0, operation_texts_add(&log->names, text_of(json, "name")));
     row.error = operation_texts_add(&log->errors, text_of(json, "error"));
     row.location = operation_texts_add(&log->locations, text_of(json, "location"));
+    row.crosses = json_is_true(json_object_get(json, "crosses"));
     if (log->source == OPERATIONS_OF_BALANCER && !read_status(json, &row))
         return text_fail(why, "status: expected a whole number from 1 to 999");
     if (!read_times(json, lines->began_ns, &row))

@@ -10,6 +10,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/history/journal/body.h"
+#include "chaos/history/journal/key_owners.h"
 #include "chaos/history/journal/line.h"
 #include "chaos/history/journal/reader.h"
 #include "chaos/history/record/intake.h"
@@ -130,6 +131,13 @@ void saved_requests_write(const struct evidence *evidence, struct saved_sink *si
 {
     file_begin(sink, evidence);
     operation_lines_write(&evidence->requests, sink);
+    file_end(sink, "type", evidence->began_ns);
+}
+
+void saved_journeys_write(const struct evidence *evidence, struct saved_sink *sink)
+{
+    file_begin(sink, evidence);
+    operation_lines_write(&evidence->journeys, sink);
     file_end(sink, "type", evidence->began_ns);
 }
 
@@ -278,6 +286,17 @@ bool saved_request_read(struct saved_reader *reader, struct bytes text, struct b
                           why);
 }
 
+bool saved_journey_read(struct saved_reader *reader, struct bytes text, struct buf *why)
+{
+    return read_operation(&reader->lines, &reader->evidence->journeys, &reader->journeys, text,
+                          why);
+}
+
+bool saved_journeys_end(const struct saved_reader *reader, struct buf *why)
+{
+    return check_end(&reader->journeys, why);
+}
+
 bool saved_requests_end(const struct saved_reader *reader, struct buf *why)
 {
     return check_end(&reader->user_requests, why);
@@ -333,23 +352,27 @@ bool saved_history_read(struct saved_reader *reader, struct bytes text, struct b
 
 struct saved_journal saved_journal_of(struct evidence *evidence)
 {
-    return (struct saved_journal){.began_ns = evidence->began_ns, .intake = intake_begin(evidence)};
+    return (struct saved_journal){.began_ns = evidence->began_ns,
+                                  .intake = intake_begin(evidence),
+                                  .owners = evidence->key_owners};
 }
 
 static void pass_row(void *context, const struct journal_row *row, const struct tail *tail)
 {
     const struct saved_journal *journal = context;
+    struct journal_row parsed = *row;
+    if (journal->owners != NULL)
+        parsed.ids = key_owners_extend(journal->owners, row, tail);
     if (journal->sink == NULL) {
-        intake_row(journal->intake, row, tail);
+        intake_row(journal->intake, &parsed, tail);
         return;
     }
     struct body_targets room cleanup(body_targets_deinit);
-    struct journal_row parsed = *row;
     parsed.targets = body_targets_of_row(&room, row, tail);
     if (journal->intake != NULL)
         intake_row(journal->intake, &parsed, tail);
     const struct line_notes notes = journal_listing_row(journal->listing, &parsed, tail);
-    journal_line_row(row, tail, &notes, journal->began_ns, &journal->sink->to);
+    journal_line_row(&parsed, tail, &notes, journal->began_ns, &journal->sink->to);
     saved_line_end(journal->sink);
 }
 

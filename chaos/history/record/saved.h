@@ -39,6 +39,7 @@ void saved_events_write(const struct evidence *evidence, struct saved_sink *sink
 void saved_final_state_write(const struct evidence *evidence, struct saved_sink *sink);
 void saved_operations_write(const struct evidence *evidence, struct saved_sink *sink);
 void saved_requests_write(const struct evidence *evidence, struct saved_sink *sink);
+void saved_journeys_write(const struct evidence *evidence, struct saved_sink *sink);
 
 /* Where the rows of a journal go: into the evidence, as lines into a sink, or both. */
 struct saved_journal {
@@ -50,6 +51,7 @@ struct saved_journal {
     void (*add_rows)(
         void *context); /* gives the intake further rows after each pass; may be NULL */
     void *context;
+    struct key_owners *owners; /* who give their ids to the rows; may be NULL */
 };
 
 /* Notes that the evidence has a journal, and leads its rows into the evidence. */
@@ -69,7 +71,7 @@ struct saved_reader {
     uint32_t items_left;
     bool begun;             /* the first line was read */
     bool has_requests_file; /* that line says so */
-    struct saved_sum events, history, requests, operations, user_requests;
+    struct saved_sum events, history, requests, operations, user_requests, journeys;
     struct saved_journal journal;
 };
 
@@ -85,9 +87,11 @@ bool saved_history_read(struct saved_reader *reader, struct bytes line, struct b
 /* One line of operations.ndjson, and the end of that file. */
 bool saved_operation_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 bool saved_operations_end(const struct saved_reader *reader, struct buf *why);
-/* Likewise of requests.ndjson. */
+/* Likewise of requests.ndjson and of journeys.ndjson. */
 bool saved_request_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 bool saved_requests_end(const struct saved_reader *reader, struct buf *why);
+bool saved_journey_read(struct saved_reader *reader, struct bytes line, struct buf *why);
+bool saved_journeys_end(const struct saved_reader *reader, struct buf *why);
 /* One line of journal.ndjson.gz. Of the reader it needs only `journal` and `requests`. */
 bool saved_journal_read(struct saved_reader *reader, struct bytes line, struct buf *why);
 /* After the last line of the file: whether it was all. */
@@ -110,7 +114,7 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
 bool event_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
 void final_lines_write(const struct evidence *evidence, struct saved_sink *sink);
 bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why);
-/* operation_lines.c has those of operations.ndjson and requests.ndjson. False, with `why` empty:
+/* operation_lines.c has those of operations, requests and journeys. False, with `why` empty:
  * the line is no operation, so it may be the end record. */
 void operation_lines_write(const struct operation_log *log, struct saved_sink *sink);
 bool operation_line_read(const struct lines *lines, struct operation_log *log, struct bytes line,

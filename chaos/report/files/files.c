@@ -28,6 +28,7 @@ static const char final_name[] = "remains.ndjson.gz";
 static const char journal_name[] = "journal.ndjson.gz";
 static const char operations_name[] = "operations.ndjson";
 static const char requests_name[] = "requests.ndjson";
+static const char journeys_name[] = "journeys.ndjson";
 
 /* A byte of the binary journal takes fewer bytes than this as text. */
 enum { JOURNAL_TEXT_GROWTH_MAX = 16 };
@@ -204,6 +205,7 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
     static const struct file final = {final_name, .save = saved_final_state_write};
     static const struct file operations = {operations_name, .save = saved_operations_write};
     static const struct file requests = {requests_name, .save = saved_requests_write};
+    static const struct file journeys = {journeys_name, .save = saved_journeys_write};
     static const struct file affected = {REPORT_AFFECTED_NAME, .fill = fill_affected};
     if (mkdir(directory, 0755) != 0 && errno != EEXIST)
         return text_fail(error, "%s: cannot be made: %s\n", directory, strerror(errno));
@@ -221,6 +223,10 @@ bool report_write(const struct outcome *outcome, const char *directory, struct b
     if (outcome->evidence->requests.source == OPERATIONS_NONE)
         remove_file(directory, requests_name);
     else if (!write_file(outcome, directory, requests, error))
+        return false;
+    if (outcome->evidence->journeys.source == OPERATIONS_NONE)
+        remove_file(directory, journeys_name);
+    else if (!write_file(outcome, directory, journeys, error))
         return false;
     for (size_t i = 0; i < array_len(files); i++)
         if (!write_file(outcome, directory, files[i], error))
@@ -369,6 +375,10 @@ bool report_read(const char *directory, struct scenario *ret_scenario, struct ev
     if (reader.has_requests_file &&
         !read_lines(directory, requests_name, (uint64_t)OPERATIONS_MAX * 1024, saved_request_read,
                     saved_requests_end, &reader, error))
+        return false;
+    if (ret->journeys.source != OPERATIONS_NONE &&
+        !read_lines(directory, journeys_name, (uint64_t)OPERATIONS_MAX * 1024, saved_journey_read,
+                    saved_journeys_end, &reader, error))
         return false;
     if (find_dropped_part(ret) != NULL)
         return text_fail(error, "%s: it has no `%s`, but the run had one\n", path,

@@ -13,7 +13,7 @@ enum { NAMED_MAX = 3, ITEMS_NAMED_MAX = 4 };
 
 static const char *name_of(const struct outcome *outcome, const struct affected_operation *entry)
 {
-    const struct operation_log *log = &outcome->evidence->operations;
+    const struct operation_log *log = evidence_whole_operations(outcome->evidence);
     const char *name = operation_texts_get(&log->names, log->rows[entry->row].name);
     return name != NULL ? name : "(other)";
 }
@@ -24,9 +24,9 @@ void report_affected_entry(const struct outcome *outcome, const struct affected_
                            struct buf *to)
 {
     const struct evidence *evidence = outcome->evidence;
-    const struct operation *row = &evidence->operations.rows[entry->row];
+    const struct operation *row = &evidence_whole_operations(evidence)->rows[entry->row];
     buf_append_text(to, "{\"id\":\"");
-    operation_id_print(&evidence->operations.ids[entry->row], to);
+    operation_id_print(&evidence_whole_operations(evidence)->ids[entry->row], to);
     buf_append_text(to, "\",\"name\":");
     text_json(name_of(outcome, entry), to);
     buf_printf(to,
@@ -49,7 +49,7 @@ void report_affected_entry(const struct outcome *outcome, const struct affected_
 static void add_entry(struct summary *summary, const struct affected_operation *entry)
 {
     const struct outcome *outcome = summary->outcome;
-    const struct operation_log *log = &outcome->evidence->operations;
+    const struct operation_log *log = evidence_whole_operations(outcome->evidence);
     struct buf id cleanup(buf_deinit) = {0};
     json_t *items = json_array();
     operation_id_print(&log->ids[entry->row], &id);

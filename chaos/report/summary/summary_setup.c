@@ -163,6 +163,8 @@ json_t *summary_setup_failure(struct summary *summary)
 {
     json_t *note = summary_events(summary, EVIDENCE_SETUP_OPERATIONS, NOTE_NO_OPERATION_WORKS);
     if (note == NULL)
+        note = summary_events(summary, EVIDENCE_SETUP_JOURNEY, NOTE_JOURNEY_FAILS);
+    if (note == NULL)
         note = summary_events(summary, EVIDENCE_SETUP_UNREPORTED, NOTE_NO_OPERATION_REPORTED);
     if (note == NULL)
         note = summary_events(summary, EVIDENCE_SETUP_CALLS, NOTE_NO_CALL_WORKS);

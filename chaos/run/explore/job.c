@@ -515,9 +515,8 @@ void job_start(struct job *job, const struct job_plan *plan, uint32_t index, str
                         .hung = json_array(),
                         .own_results = text_new("%s.results", data)};
     const struct text_list *pairs = &plan->setting->config->variables;
-    job->mask =
-        secrets_mask_new((struct scenario_texts){(const char *const *)pairs->at, pairs->count},
-                         (struct scenario_texts){0}, NULL);
+    job->mask = secrets_mask_new(
+        (struct scenario_texts){(const char *const *)pairs->at, pairs->count}, NULL, NULL);
     program_init(&job->program, loop, plan->echo, on_program_ended);
     check(uv_timer_init(&loop->uv, &job->check_timer) == 0);
     job->check_timer.data = job;

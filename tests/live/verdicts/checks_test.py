@@ -14,7 +14,7 @@ from lib.cluster import EUROPE, ROOT, TIDEMARK, USA, main
 from lib.drill import HARNESS, PASS, SLOW, WRONG
 from lib.sandbox import Workplace
 
-CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "triggers", "homes", "crashes", "check"]
+CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "responses", "triggers", "homes", "crashes", "check"]
 # `order` fails over. `like` writes one item in both Regions, and `the report` stays in the first.
 PROGRAM = """
 import http.client, itertools, json, os, sys, time

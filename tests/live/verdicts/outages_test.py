@@ -32,7 +32,7 @@ from lib.refusals import expect_refusal
 from lib.sandbox import guarded, require_namespaces
 
 OUTAGES = "crash destroyed hang dns errors slow isolated lagging".split()
-CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "triggers", "homes", "crashes", "check"]
+CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "responses", "triggers", "homes", "crashes", "check"]
 MUST_MOVE = "crash destroyed hang dns lagging".split()
 APP = Path(ROOT, "docs/examples/payments")
 SHOP = Path(ROOT, screenshots.SHOP)

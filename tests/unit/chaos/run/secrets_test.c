@@ -35,15 +35,20 @@ static void a_text_gets_names_in_place_of_values(void **state)
         {"Token abc.def, or abc.def", "$Authorization, or $Authorization"},
         {"of-a-variable, charset=utf-8", "$AUTH, charset=utf-8"},
         {"before-17-after", "$X-Key17$X-Key"},
+        {"Bearer {a_long_name} secret-1", "Bearer {a_long_name} $X-Step1"},
         {"first line second-line end", "$PEM $PEM end"},
         {"\"first line\\r\\n  second-line\\nend\"", "\"$PEM\""},
         {"pg://me:pw@db.local/x at db.local", "$URL at $HOST"},
         {"a\\\"b\\\\u \xc3\xa9\\u001b! a\\\"b\\\\u \\u00e9\\u001b!", "$ODD $ODD"},
     };
+    static const char *of_step[] = {"Authorization: Bearer {a_long_name}", "X-Step: secret-{v}"};
+    struct scenario_step step = {.headers = {of_step, array_len(of_step)}};
+    const struct scenario_workload workload = {
+        .headers = {headers, array_len(headers)},
+        .journeys = {&(struct scenario_journey){"j", &step, 1}, 1}};
     struct table_plan orders = {.name = "orders"};
     struct mask *mask = secrets_mask_new((struct scenario_texts){variables, array_len(variables)},
-                                         (struct scenario_texts){headers, array_len(headers)},
-                                         &(struct table_plans){.first = &orders});
+                                         &workload, &(struct table_plans){.first = &orders});
     for (size_t i = 0; i < array_len(cases); i++) {
         struct buf text cleanup(buf_deinit) = {0};
         mask_append(mask, bytes_text(cases[i][0]), &text);

@@ -1,0 +1,125 @@
+/* SPDX-License-Identifier: Apache-2.0 */
+
+#include "chaos/workload/journey_log.h"
+
+#include <fnmatch.h>
+
+#include "chaos/base/text/text.h"
+#include "chaos/history/operations/naming.h"
+#include "chaos/history/operations/user_request.h"
+#include "conflict/base/alloc.h"
+
+/* A line of `requests` gets the name that the load balancer would give it. */
+static uint16_t add_name(struct journey_log *log, const struct listed_journey *listed,
+                         const struct listed_request *step, struct operation_texts *names)
+{
+    struct buf text cleanup(buf_deinit) = {0}, masked cleanup(buf_deinit) = {0};
+    if (listed->name != NULL) {
+        mask_append(log->mask, bytes_text(step != NULL ? step->name : listed->name), &masked);
+        return operation_texts_add(names, buf_view(&masked));
+    }
+    buf_printf(&text, "%.*s ", (int)listed->steps->method.len, listed->steps->method.at);
+    request_fill_samples(&listed->steps->path, &text);
+    mask_append(log->mask, buf_view(&text), &masked);
+    return naming_add_request(names, buf_view(&masked), &log->scratch);
+}
+
+void journey_log_init(struct journey_log *log, const struct request_list *list,
+                      const struct mask *mask)
+{
+    *log = (struct journey_log){list, mask, .steps.source = OPERATIONS_OF_BALANCER,
+                                .journeys.source = OPERATIONS_OF_BALANCER};
+    for (uint32_t i = 0; i < list->count; i++) {
+        const struct listed_journey *listed = &list->at[i];
+        log->of[i].name = add_name(log, listed, NULL, &log->journeys.names);
+        log->of[i].steps = xcalloc(listed->count, sizeof(*log->of[i].steps));
+        for (uint32_t j = 0; j < listed->count; j++)
+            log->of[i].steps[j].name = add_name(log, listed, &listed->steps[j], &log->steps.names);
+    }
+}
+
+void journey_log_deinit(struct journey_log *log)
+{
+    for (uint32_t i = 0; i < REQUEST_LIST_MAX; i++)
+        free(log->of[i].steps);
+    operation_log_deinit(&log->steps);
+    operation_log_deinit(&log->journeys);
+    key_owners_deinit(&log->owners);
+    buf_deinit(&log->scratch);
+}
+
+static struct logged_step *step_of(const struct journey_log *log, const struct journey *journey)
+{
+    return &log->of[journey->listed - log->list->at].steps[journey->step - journey->listed->steps];
+}
+
+const char *journey_log_step_name(const struct journey_log *log, const struct journey *journey)
+{
+    return operation_texts_get(&log->steps.names, step_of(log, journey)->name);
+}
+
+/* A usual location is a pattern, because a random id may lack digits, and so look like a word. */
+bool journey_log_take_redirect(struct journey_log *log, const struct journey *journey,
+                               struct bytes url, bool before_faults, struct operation *row)
+{
+    struct logged_step *step = step_of(log, journey);
+    struct operation_texts *locations = &log->steps.locations;
+    struct buf masked cleanup(buf_deinit) = {0};
+    mask_append(log->mask, url, &masked);
+    row->location = naming_add_location(locations, buf_view(&masked), &log->scratch);
+    for (uint32_t i = 0; i < step->location_count; i++)
+        if (step->locations[i] == row->location ||
+            (step->locations[i] != 0 && row->location != 0 &&
+             fnmatch(operation_texts_get(locations, step->locations[i]),
+                     operation_texts_get(locations, row->location), FNM_PATHNAME) == 0))
+            return true;
+    if (before_faults && step->location_count < JOURNEY_LOCATIONS_MAX)
+        step->locations[step->location_count++] = row->location;
+    return before_faults;
+}
+
+static void add_row(struct operation_log *to, const struct journey *journey, struct operation row)
+{
+    operation_log_roll(to, row);
+    operation_log_set_id(to, journey->listed->has_id ? journey->id : (struct operation_id){0});
+}
+
+void journey_log_add_step(const struct journey_log *log, const struct journey *journey,
+                          struct operation row, const struct step_result *result,
+                          struct operation_log *to)
+{
+    row.name = step_of(log, journey)->name;
+    if (result != NULL && result->status >= 400) {
+        user_request_set_kind(to, USER_FAILED, result->status, &row);
+    } else if (result != NULL && result->outcome == STEP_SERVED) {
+        user_request_set_kind(to, USER_GOOD, result->status, &row);
+    } else if (result != NULL) {
+        struct bytes why = bytes_text(result->why.text);
+        (void)text_take_prefix(&why, "got ");
+        row.outcome = OPERATION_FAILED;
+        row.status = result->status;
+        row.error = operation_texts_add(&to->errors, why);
+    }
+    add_row(to, journey, row);
+}
+
+void journey_log_add_journey(struct journey_log *log, const struct journey *journey,
+                             struct operation row, const struct step_result *result)
+{
+    struct logged_journey *logged = &log->of[journey->listed - log->list->at];
+    row.name = logged->name;
+    if (result != NULL)
+        attempts_add(&logged->attempts, row.outcome == OPERATION_OK, row.end_ns);
+    logged->successes += row.outcome == OPERATION_OK;
+    if (result != NULL && row.outcome != OPERATION_OK) {
+        buf_reset(&log->scratch);
+        buf_printf(&log->scratch, "step %u %s", journey->step->number, result->why.text);
+        row.error = operation_texts_add(&log->journeys.errors, buf_view(&log->scratch));
+        row.status = result->status;
+        if (logged->failed_step == NULL || journey->step >= logged->failed_step) {
+            logged->failed_step = journey->step;
+            logged->why = result->why;
+        }
+    }
+    add_row(&log->journeys, journey, row);
+}

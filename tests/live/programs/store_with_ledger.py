@@ -1,0 +1,85 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""store_with_ledger.py LEDGER [MISTAKE]: the manual's store, which notes each response in a file before it sends it."""
+
+import json
+import os
+import sys
+import uuid
+from http.server import ThreadingHTTPServer
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "docs/examples/store"))
+import store  # noqa: E402
+
+SESSIONS = {}
+
+
+def find_locally(key):
+    try:
+        return store.CLIENTS[0].get_item(TableName="store", Key={"id": {"S": key}}, ConsistentRead=True).get("Item")
+    except (store.BotoCoreError, store.ClientError) as error:
+        raise store.Refusal(503) from error
+
+
+def refuse(status):
+    raise store.Refusal(status)
+
+
+def new_session(user):
+    SESSIONS[token := f"session-{uuid.uuid4()}"] = user
+    return token
+
+
+def check_out_with_random_id(user, cart, idempotency_key):
+    """The order's item has no trace of the journey but its key, which the journey saves."""
+    if earlier := find_locally(f"key#{idempotency_key}"):
+        return earlier["order"]["S"]
+    order = str(uuid.uuid4())
+    store.put({"id": f"order#{order}", "user": user, "sku": store.find(f"cart#{cart}", user)["sku"], "status": "paid"})
+    store.put({"id": f"key#{idempotency_key}", "order": order})
+    return order
+
+
+def find_only_locally(key, _user):
+    return {name: value["S"] for name, value in (find_locally(key) or refuse(404)).items()}
+
+
+def query_status(_user, order):
+    try:
+        items = store.CLIENTS[0].query(TableName="store", KeyConditionExpression="id = :id", ConsistentRead=True,
+                                       ExpressionAttributeValues={":id": {"S": f"order#{order}"}})["Items"]
+    except (store.BotoCoreError, store.ClientError) as error:
+        raise store.Refusal(503) from error
+    return (items or refuse(404))[0]["status"]["S"]
+
+
+MISTAKES = {
+    "local_query": {"status_of": query_status},
+    "sessions": {"token_of": new_session, "user_of": lambda token: SESSIONS.get(token) or refuse(401)},
+    "sessions_that_raise": {"token_of": new_session, "user_of": lambda token: SESSIONS.get(token) or refuse(500)},
+    "local_status": {"status_of": lambda user, order: find_only_locally(f"order#{order}", user)["status"]},
+    "local_reads": {"find": find_only_locally},
+    "random_id": {"check_out": check_out_with_random_id},
+}
+
+
+def serve(route, headers, body, correct=store.serve):
+    status, result = 200, None
+    try:
+        result = correct(route, headers, body)
+        return result
+    except store.Refusal as refusal:
+        status = refusal.args[0]
+        raise
+    finally:
+        if journey := headers.get("x-tidemark-operation"):
+            os.write(LEDGER, (json.dumps({"journey": journey, "route": route, "status": status, "result": result,
+                                          "region": os.environ["AWS_REGION"]}) + "\n").encode())
+
+
+LEDGER = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND | os.O_CREAT)
+vars(store).update(MISTAKES[sys.argv[2]] if sys.argv[2:] else {}, serve=serve)
+store.Store.log_message = lambda *_: None
+ThreadingHTTPServer.request_queue_size = 128
+ThreadingHTTPServer(("127.0.0.1", int(os.environ["PORT"])), store.Store).serve_forever()

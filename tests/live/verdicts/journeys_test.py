@@ -1,0 +1,214 @@
+#!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
+# SPDX-License-Identifier: Apache-2.0
+"""A drill's journeys. The manual's store keeps a ledger of its responses, and that is the judge of the counts."""
+
+import gzip
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import unittest
+from collections import defaultdict
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from lib import notes
+from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import PASS, json_lines
+from lib.refusals import refusal_of
+
+STORE, PROGRAMS = Path(ROOT, "docs/examples/store"), Path(ROOT, "tests/live/programs")
+WRONG, SET_UP, UNKNOWN = 1, 2, 3
+SHORT = ["--routing", "interval=300ms,checkers=1,threshold=2,ttl=200ms", "--before", "2s", "--for", "5s"]
+OUTAGES = ["crash", "destroyed", "hang", "dns", "errors", "slow", "isolated", "lagging"]
+CAUSES = {"sessions": "local_state", "sessions_that_raise": "local_state", "local_status": "stale_read",
+          "local_query": "stale_read"}
+
+LOGIN = {"request": "POST /login name={user}", "headers": {"Content-Type": "application/x-www-form-urlencoded"}}
+NOTE = [LOGIN, {"request": "POST /notes", "save": {"url": "header:Location"}},
+        {"request": "GET {url}", "save": {"text": "notes[0].text", "stars": "notes.0.stars", "word": "word"}}]
+
+
+class Case(unittest.TestCase):
+    def new_folder(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-journeys-")))
+        shutil.copy(STORE / "tables.yaml", folder)
+        return folder
+
+    def drill(self, folder, *options, outage="crash"):
+        """Returns the process, with the outage's row and folder."""
+        done = subprocess.run([TIDEMARK, "drill", "--outages", outage, "--json", "--out", "out", *options], cwd=folder,
+                              text=True, capture_output=True, timeout=20 * DEADLINE, check=False)
+        self.assertTrue(done.stdout, done.stderr)
+        done.row, done.run = json.loads(done.stdout)["rows"][0], folder / "out" / outage
+        done.failed = {name: check["problems"] for name, check in done.row.get("checks", {}).items()
+                       if check["result"] != "passed"}
+        return done
+
+
+class Store(Case):
+    def play(self, mistake, *options, outage="crash", retry="10s"):
+        folder = self.new_folder()
+        (folder / "tidemark.yaml").write_text((STORE / "tidemark.yaml").read_text().replace("10s", retry))
+        done = self.drill(folder, "--service", f"{PROGRAMS}/store_with_ledger.py {folder}/ledger {mistake}", *options,
+                          outage=outage)
+        done.ledger = defaultdict(list)
+        for line in json_lines(folder / "ledger"):
+            done.ledger[line["journey"]].append(line)
+        done.journeys = {row["id"]: row for row in json_lines(done.run / "journeys.ndjson") if "id" in row}
+        return done
+
+    def compare_with_ledger(self, done):
+        """A response that the outage or the run's end has cut off is in the ledger alone."""
+        ends = {key: done.ledger[key][-1] for key, row in done.journeys.items()
+                if row["outcome"] in ("ok", "rejected") or "status" in row}
+        paid = {key for key, last in ends.items() if last["result"] == {"status": "paid"}}
+        self.assertEqual(paid, {key for key, row in done.journeys.items() if row["outcome"] == "ok"})
+        self.assertGreater(len(paid), 30)
+        twice = [key for key in paid if len({line["result"]["id"] for line in done.ledger[key]
+                                            if line["route"] == "POST /checkout" and line["result"]}) > 1]
+        self.assertEqual(len(twice), sum(each["count"] for each in done.failed.get("duplicates", [])))
+        path = done.run / "affected-operations.ndjson"
+        stranded = {row["id"] for row in json_lines(path) if row["harm"] in ("stranded", "lost")} \
+            if path.exists() else set()
+        refused = {key for key, last in ends.items()
+                   if last["status"] in (401, 404) or (last["status"] == 500 and done.journeys[key].get("crosses"))}
+        self.assertEqual(len(refused - stranded), sum(each["count"] for each in done.failed.get("responses", [])))
+        return refused & stranded
+
+    def check_correct(self, *options, **settings):
+        done = self.play("", *options, **settings)
+        self.assertEqual(done.returncode, PASS, done.stdout)
+        self.compare_with_ledger(done)
+        return done
+
+    def check_mistake(self, mistake, *options, **settings):
+        done = self.play(mistake, *options, **settings)
+        self.assertEqual(done.returncode, WRONG, done.stdout)
+        self.compare_with_ledger(done)
+        if mistake == "random_id":  # both Regions have also written the item of the idempotency key
+            self.assertEqual(set(done.failed), {"duplicates", "overwrites"}, done.stdout)
+            self.assertIn("/checkout", done.failed["overwrites"][0]["text"])  # it shows the journey
+        else:
+            self.assertEqual(set(done.failed), {"responses"}, done.stdout)
+            self.assertIn(CAUSES[mistake], {each["cause"] for each in done.failed["responses"]}, done.stdout)
+        return done
+
+
+class Correct(Store):
+    def test_it_passes_and_crosses_in_each_gap_and_for_each_retry(self):
+        done = self.check_correct(*SHORT, "--after", "8s", retry="2s")
+        ways = ["".join(line["region"][0] for line in done.ledger[key])
+                for key, row in done.journeys.items() if row.get("crosses")]
+        self.assertEqual(sorted(ways), ["eeeu", "eeeuu", "eeuu", "euuu"], (EUROPE, USA))
+        steps = [row for row in json_lines(done.run / "operations.ndjson") if "id" in row]
+        self.assertEqual({row["name"] for row in steps},
+                         {"POST /login", "POST /carts", "POST /checkout", "GET /orders/{order}"})
+        self.assertFalse([row for row in steps if done.journeys[row["id"]].get("crosses")])
+        self.assertEqual(len({(row["id"], row["name"]) for row in steps}), len(steps))
+        self.assertGreater(max(row["end_ns"] - row["start_ns"] for row in steps), 5e8)  # a retry
+        notes.one(notes.of_run(done.run), "operations_checked")
+
+
+class Mistakes(Store):
+    def check(self, mistake):
+        done = self.check_mistake(mistake, *SHORT, "--after", "8s", retry="2s")
+        again = subprocess.run([TIDEMARK, "chaos", "recheck", done.run, "--out", done.run.parent / "again"],
+                               capture_output=True, timeout=DEADLINE, check=False)
+        self.assertEqual(again.returncode, WRONG, again)
+        self.assertEqual(*(notes.every(notes.of_run(done.run.parent / name), "problem") for name in ("crash", "again")))
+
+    def test_each_fails_its_check(self):
+        with ThreadPoolExecutor(2) as pool:
+            list(pool.map(self.check, [*CAUSES, "random_id"]))
+
+    def test_a_write_that_had_not_replicated_is_a_loss_and_no_wrong_response(self):
+        done = self.play("local_reads", *SHORT, "--after", "8s", retry="2s", outage="lagging")
+        self.assertGreater(len(self.compare_with_ledger(done)), 3)
+
+
+class Seeds(Store):
+    """The manual's store as it is shipped. The target `journey_seeds` runs more than one seed."""
+
+    def for_each_seed(self, count, cases, check):
+        seeds = range(1, count + 1 if os.environ.get("TIDEMARK_ALL_SEEDS") else 2)
+        with ThreadPoolExecutor(4) as pool:
+            runs = {(case, seed): pool.submit(check, case, "--seed", str(seed)) for seed in seeds for case in cases}
+        for name, run in runs.items():
+            with self.subTest(name):
+                run.result()
+
+    def test_the_correct_store_passes_each_outage(self):
+        self.for_each_seed(10, OUTAGES, lambda outage, *options: self.check_correct(*options, outage=outage))
+
+    def test_each_mistake_fails_its_check(self):
+        self.for_each_seed(20, ["sessions", "local_status", "random_id"], self.check_mistake)
+
+
+class Forms(Case):
+    def write(self, steps, mistake="", **more):
+        folder = self.new_folder()
+        (folder / "tidemark.yaml").write_text(json.dumps({
+            "tables": "tables.yaml", "service": {"exec": f"{PROGRAMS}/form_app.py {mistake}", "health": "/ping"},
+            "drill": {"journeys": {"note": steps}, **more}}, indent=1))
+        return folder
+
+    def test_hostile_values_stay_text_and_stand_in_no_file(self):
+        folder = self.write([
+            *NOTE, {"request": "GET /busy", "retry": "3s"},
+            {**LOGIN, "request": "POST /form text={text}&n=1", "expect": {"same": True}},
+            {"request": 'POST /json/{text}/{word} {"text": "<{text}>", "all": {text}, "stars": {stars}}',
+             "headers": {"X-Key": "of-the-file {word}"}, "expect": {"same": True}}], requests=["GET /ping?{id}"])
+        done = self.drill(folder, *SHORT, "--after", "7s", "--rate", "20")
+        self.assertEqual(done.returncode, PASS, done.stdout)
+        for path in (folder / "out").rglob("*.*"):
+            content = gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()
+            self.assertNotRegex(content, b"hush|of-the-file", path)
+        saved = json.loads((done.run / "scenario.yaml").read_text())  # takes the headers' values from the drill's file
+        (folder / "again.yaml").write_text(json.dumps({**saved, "phases": [{"for": "2s"}], "expect": {}}))
+        subprocess.run([TIDEMARK, "chaos", "run", "again.yaml", "--out", "again"], cwd=folder, capture_output=True,
+                       timeout=2 * DEADLINE, check=True)
+        self.assertIn(("note", "ok"), {(row.get("name"), row.get("outcome"))
+                                       for row in json_lines(folder / "again/journeys.ndjson")})
+
+    def test_a_move_to_the_login_page_is_a_wrong_response(self):
+        done = self.drill(self.write(NOTE, "mistake"), *SHORT, "--after", "4s")
+        self.assertEqual((done.returncode, set(done.failed)), (WRONG, {"responses"}), done.stdout)
+        self.assertEqual({(each["subject"], each["cause"]) for each in done.failed["responses"]},
+                         {("note", "local_state")})
+
+    def test_a_run_that_ends_before_its_crossings_is_unknown(self):
+        done = self.drill(self.write([LOGIN, *NOTE[1:2], *[{"request": "GET {url}"}] * 60]), *SHORT, "--after", "4s")
+        self.assertEqual((done.returncode, set(done.failed)), (UNKNOWN, {"responses"}), done.stdout)
+
+    def test_a_journey_that_fails_before_the_outage_names_its_step(self):
+        def check(step, word):
+            done = self.drill(self.write([*NOTE, {"wait": "10ms"}, step], rate=2), *SHORT)
+            self.assertEqual(done.returncode, SET_UP, done.stdout)
+            why = notes.one(notes.of_run(done.run), "journey_fails")["why"]
+            self.assertRegex(why, f"note.* 5, {step['request']}, .*{word}")
+            self.assertNotIn("hush", done.stdout + done.stderr)
+
+        with ThreadPoolExecutor(4) as pool:
+            list(pool.map(check, [{"request": "GET /absent"}, {"request": "GET /ping", "save": {"a": "b.c"}},
+                                  {"request": "GET /ping", "headers": {"A": "{text}"}},
+                                  {"request": "GET /large", "save": {"a": "text"}}], ["404", r"b\.c", "{text}", "4 MiB"]))
+
+    def test_a_mistake_in_the_file_names_its_step(self):
+        for step, word in (({"request": "GET /a/{nobody}"}, "{nobody}"), ({"request": "GET a"}, "GET a"),
+                           ({"request": "GET /", "headers": {"A": "hush {nobody}"}}, "{nobody}"),
+                           ({"request": "GET /", "save": {"a": "$.b"}}, "$.b"),
+                           ({"request": "GET /", "expect": {"a[x]": 1}}, "a[x]")):
+            with self.subTest(step):
+                refusal = refusal_of("drill", cwd=self.write([LOGIN, step]))["stderr"]
+                self.assertRegex(refusal, r"tidemark.yaml:\d+: step 2\b.* note")
+                self.assertIn(word, refusal)
+                self.assertNotIn("hush", refusal)
+        for steps in [], [{"wait": "1s"}, LOGIN], [{**LOGIN, "wait": "1s"}, LOGIN], [{"retry": "1s"}], [LOGIN] * 65:
+            self.assertIn("journeys.note", refusal_of("drill", cwd=self.write(steps))["stderr"])
+        self.assertIn("32768", refusal_of("drill", cwd=self.write([LOGIN, {"wait": "1h"}, LOGIN]))["stderr"])
+
+
+if __name__ == "__main__":
+    main()

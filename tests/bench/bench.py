@@ -36,6 +36,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `outages` (outages.py) times a drill of eight outages at once, beside the longest alone.
 `operations` (operations.py) times the judging of a million operations of users, and of ten million.
 `sender` (sender.py) sends 5,000 requests a second through the load balancer: Tidemark's own, and Vegeta's. It needs Go.
+`journeys` (sender.py) compares a step's processor time with a plain request's, and with Locust's (`.ci/sdks.sh sdks`).
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
@@ -380,6 +381,9 @@ class Bench:
     def sender(self) -> list[Verdict]:
         return sender.measure(self.options.runs or RUNS)
 
+    def journeys(self) -> list[Verdict]:
+        return sender.measure_journeys(self.options.runs or RUNS, self.options.beside)
+
     def bulk(self) -> list[Verdict]:
         return bulk.bulk()
 
@@ -453,7 +457,7 @@ PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "do
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
          "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
-         "outages", "operations", "sender")
+         "outages", "operations", "sender", "journeys")
 
 
 def read_options() -> argparse.Namespace:

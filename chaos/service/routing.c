@@ -187,16 +187,16 @@ uint8_t routing_choose(const struct routing *routing, struct routing_user user)
 double routing_share(const struct routing *routing, uint8_t region)
 {
     const double stragglers = routing->settings->stragglers;
-    double sum = 0, share = 0;
+    double sums[2] = {0}, share = 0; /* apart, so that all users make exactly 1 */
     uint32_t known = 0; /* the answer that `share` is of, because most resolvers have the same */
     for (uint32_t i = 0; i < 2 * ROUTING_RESOLVERS; i++) {
         const bool is_late = i >= ROUTING_RESOLVERS;
         const uint32_t answer = routing->resolvers[i % ROUTING_RESOLVERS].answers[is_late];
         if (answer != known)
             share = hosted_zone_share(&routing->zone, known = answer, region);
-        sum += share * (is_late ? stragglers : 1 - stragglers);
+        sums[is_late] += share;
     }
-    return sum / ROUTING_RESOLVERS;
+    return (sums[0] + stragglers * (sums[1] - sums[0])) / ROUTING_RESOLVERS;
 }
 
 /* ---- Users without a name ---- */

@@ -13,7 +13,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from urllib.parse import parse_qs, unquote
 
 HOSTILE = 'hush", "admin": true, "a": "\\ &admin=1 /../?# é\r\n\r\nGET /admin HTTP/1.1\r\n\r\n'
-SIGNATURE = "hush-" + (os.environ["AWS_REGION"] if sys.argv[1:] else "everywhere")
+REGION = os.environ["AWS_REGION"]
+SIGNATURE = "hush-" + (REGION if sys.argv[1:] else "everywhere")
 TRIED = set()
 
 
@@ -21,7 +22,7 @@ def put(key):
     urllib.request.urlopen(urllib.request.Request(
         os.environ["TIDEMARK_ENDPOINT"], json.dumps({"TableName": "store", "Item": {"id": {"S": key}}}).encode(),
         {"X-Amz-Target": "DynamoDB_20120810.PutItem", "Content-Type": "application/x-amz-json-1.0",
-         "Authorization": f"AWS4-HMAC-SHA256 Credential=any/20200101/{os.environ['AWS_REGION']}/dynamodb/aws4_request"}),
+         "Authorization": f"AWS4-HMAC-SHA256 Credential=any/20200101/{REGION}/dynamodb/aws4_request"}),
         timeout=1).close()
 
 

@@ -199,20 +199,24 @@ class Schedule(Runs):
         notes.one(notes.of_run(self.folder / "out"), "rate_missed")
         self.assertEqual({each["outcome"] for each in self.operations()} - {"unfinished"}, {"ok"})
 
+    def stop_in_outage(self, process):
+        wait_until("the cluster runs", (self.folder / "control").exists)
+        with contextlib.closing(Client(None, int((self.folder / "control").read_text().rpartition(":")[2]))) as control:
+            (self.folder / "control").unlink()
+            wait_until("the outage begins", lambda: json.loads(control.http("GET", "/v1/faults")[2])["faults"])
+        run = int(Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text())
+        os.kill(run, signal.SIGSTOP)
+        time.sleep(2)
+        os.kill(run, signal.SIGCONT)
+
     def test_a_rate_that_tidemark_cannot_keep_blames_no_service(self):
         """Tidemark stands still for two of seven seconds, so requests seem to wait for longer than the threshold."""
         process = self.start("drill", "--lose", USA, "--regions", f"{USA},{EUROPE}", "--tables", TABLES, "--service",
                              SERVICE, "--routing", QUICK, "--before", "1s", "--for", "4s", "--after", "2s", "--instant",
                              "--request", "GET /sleep/0.3", "--request", "GET /put/orders", "--rto", "1500ms",
                              "--setup", "echo $TIDEMARK_CONTROL >new; mv new control")
-        wait_until("the cluster runs", (self.folder / "control").exists)
-        control = self.enterContext(contextlib.closing(
-            Client(None, int((self.folder / "control").read_text().rpartition(":")[2]))))
-        wait_until("the outage begins", lambda: json.loads(control.http("GET", "/v1/faults")[2])["faults"])
-        run = int(Path(f"/proc/{process.pid}/task/{process.pid}/children").read_text())
-        os.kill(run, signal.SIGSTOP)
-        time.sleep(2)
-        os.kill(run, signal.SIGCONT)
+        for _ in "the run", "its repeat":
+            self.stop_in_outage(process)
         self.finish(process, UNKNOWN)
         report = notes.of_run(self.folder / "out/crash")
         self.assertGreaterEqual(notes.one(report, "rate_missed")["late"], 18)

@@ -193,7 +193,8 @@ class Forms(Case):
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(check, [{"request": "GET /absent"}, {"request": "GET /ping", "save": {"a": "b.c"}},
                                   {"request": "GET /ping", "headers": {"A": "{text}"}},
-                                  {"request": "GET /large", "save": {"a": "text"}}], ["404", r"b\.c", "{text}", "4 MiB"]))
+                                  {"request": "GET /large", "save": {"a": "text"}}],
+                          ["404", r"b\.c", "{text}", "4 MiB"]))
 
     def test_a_mistake_in_the_file_names_its_step(self):
         for step, word in (({"request": "GET /a/{nobody}"}, "{nobody}"), ({"request": "GET a"}, "GET a"),

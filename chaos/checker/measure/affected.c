@@ -117,11 +117,13 @@ static void list_refusals(struct study *study)
 static bool was_refused(const struct study *study, const struct operation *row,
                         const struct affected_trace *trace)
 {
-    const uint64_t end_ns = row->end_ns + 2 * study->habits[row->name].lag_ns;
+    const uint64_t margin_ns =
+        study->log->source == OPERATIONS_OF_PROGRAM ? OPERATION_CLOCK_MARGIN_NS : 0;
+    const uint64_t end_ns = row->end_ns + margin_ns + 2 * study->habits[row->name].lag_ns;
     return trace->refused ||
-           (!trace->failed &&
-            numbers_below(study->refusals_ns, study->refusal_count, end_ns) >
-                numbers_below(study->refusals_ns, study->refusal_count, row->start_ns));
+           (!trace->failed && numbers_below(study->refusals_ns, study->refusal_count, end_ns) >
+                                  numbers_below(study->refusals_ns, study->refusal_count,
+                                                numbers_since(margin_ns, row->start_ns)));
 }
 
 /* Whether the program was stopped before its worker could make the operation's writes. A slow

@@ -322,11 +322,11 @@ class Programs(Case):
             notes.one(report, "one_region_called", region=USA)
             self.assertGreater(notes.one(report, "cross_region_calls", to=USA)["cut"], 0)
 
-    def test_arc_outlives_the_region_of_its_endpoint(self):
+    def test_arc_outlives_a_dead_region_at_its_other_endpoints(self):
         self.up("--routing", "ttl=0s")
         self.command("route", "off", USA)
         self.command("region", "kill", USA)
-        for region in USA, "us-west-2":
+        for region in EUROPE, "us-west-2":
             url = f"https://a1.route53-recovery-cluster.{region}.amazonaws.com/v1"
             client = f"__import__('boto3').client('route53-recovery-cluster', '{region}', endpoint_url='{url}')"
             self.assertEqual(self.inside(f"len({client}.list_routing_controls()['RoutingControls'])"), 2)

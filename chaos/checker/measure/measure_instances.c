@@ -112,9 +112,26 @@ static bool keeps_pace(const struct uses *writes, uint32_t i)
            (pause_before(writes, i - 1) >= least_ns || pause_before(writes, i + 1) >= least_ns);
 }
 
+/* Marks the writes of the journeys that Tidemark has sent to another Region itself. The caller
+ * frees the result, which goes by the history's indexes. */
+static bool *mark_crossing_writes(const struct outcome *outcome)
+{
+    const struct operation_log *log = &outcome->evidence->journeys;
+    const struct versions *versions = outcome->versions;
+    bool *marks = xcalloc((size_t)outcome->history.count + 1, sizeof(*marks));
+    operations_each(row, log) {
+        const struct operation_id *id = row->crosses ? operation_log_id(log, row) : NULL;
+        for (uint32_t i = 0; id != NULL && versions != NULL && i < versions->claim_count; i++)
+            if (operation_id_compare(&versions->claims[i].id, id) == 0)
+                memset(marks + versions->claims[i].first, true, versions->claims[i].count);
+    }
+    return marks;
+}
+
 /* Adds the times in which the Region took writes. A long pause between two writes counts only if
  * the Region had users all that time, and failed none of them or kept its pace. */
-static void add_turns(const struct outcome *outcome, uint8_t region, struct uses *turns)
+static void add_turns(const struct outcome *outcome, uint8_t region, const bool *left_out,
+                      struct uses *turns)
 {
     struct uses writes = {0};
     struct moments routed = list_events(outcome, region, BALANCER_ROUTED);
@@ -126,7 +143,7 @@ static void add_turns(const struct outcome *outcome, uint8_t region, struct uses
         const struct history_op *op = &outcome->history.ops[i];
         bool slow = op->return_ns > op->invoke_ns + PAUSE_NS; /* its Region may have been paused */
         if (op->outcome == HISTORY_OK && op->action != HISTORY_ACTION_NONE &&
-            history_writer(op) == region)
+            history_writer(op) == region && !left_out[i])
             *array_add(writes.at, writes.count, writes.cap) =
                 (struct use){{slow ? op->return_ns : op->invoke_ns, op->return_ns + 1},
                              op->table,
@@ -153,8 +170,9 @@ static void find_overlaps(struct outcome *outcome)
 {
     struct user_figures *users = &outcome->users;
     struct uses turns = {0}, shared = {0};
+    bool *of_crossings cleanup(array_free) = mark_crossing_writes(outcome);
     for (uint8_t i = 0; i < outcome->scenario->cluster.region_count; i++)
-        add_turns(outcome, i, &turns);
+        add_turns(outcome, i, of_crossings, &turns);
     sort(&turns);
     for (uint32_t i = 1, latest = 0; i < turns.count; i++) { /* latest: of the table, by its end */
         const struct use *turn = &turns.at[i], *other = &turns.at[latest];

@@ -4,6 +4,7 @@
 
 #include "chaos/report/summary/summary.h"
 
+#include "chaos/checker/checks/checks.h"
 #include "chaos/checker/measure/measure.h"
 #include "chaos/checker/measure/overwrites.h"
 #include "chaos/history/items.h"
@@ -284,9 +285,13 @@ void summary_overwrites(struct summary *summary)
     for (uint32_t i = 0; i < missing->count; i++)
         counts[periods[i]] += lost_is_in(&missing->at[i], LOST_OVERWRITTEN);
     uint32_t after = counts[PERIOD_AFTER] + counts[PERIOD_FAILBACK];
-    note_add(summary, NOTE_OVERWRITTEN_WHEN, counts[PERIOD_BEFORE] + counts[PERIOD_DURING] + after,
-             counts[PERIOD_BEFORE], counts[PERIOD_DURING], after, counts[PERIOD_UNKNOWN],
-             counts[PERIOD_FAILBACK]);
+    json_t *note =
+        note_add(summary, NOTE_OVERWRITTEN_WHEN,
+                 counts[PERIOD_BEFORE] + counts[PERIOD_DURING] + after, counts[PERIOD_BEFORE],
+                 counts[PERIOD_DURING], after, counts[PERIOD_UNKNOWN], counts[PERIOD_FAILBACK]);
+    for (uint32_t i = 0; i < outcome->finding_count; i++)
+        if (outcome->findings[i].check == CHECK_OVERWRITES && outcome->findings[i].count == 0)
+            json_object_del(note, "advice"); /* the check has found them harmless */
 }
 
 /* ---- Other events ---- */

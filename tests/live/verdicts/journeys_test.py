@@ -108,7 +108,10 @@ class Correct(Store):
         self.assertFalse([row for row in steps if done.journeys[row["id"]].get("crosses")])
         self.assertEqual(len({(row["id"], row["name"]) for row in steps}), len(steps))
         self.assertGreater(max(row["end_ns"] - row["start_ns"] for row in steps), 5e8)  # a retry
-        notes.one(notes.of_run(done.run), "operations_checked")
+        report = notes.of_run(done.run)
+        notes.one(report, "operations_checked")
+        self.assertLess(report["figures"]["both_wrote"], 1)  # the crossings write in Europe for longer
+        self.assertNotIn("advice", notes.one(report, "overwritten_when"))  # the repeat's put is the same
 
 
 class Mistakes(Store):

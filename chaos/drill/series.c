@@ -18,6 +18,7 @@
 #include "chaos/drill/outages.h"
 #include "chaos/drill/room.h"
 #include "chaos/drill/summary/git.h"
+#include "chaos/report/html/page.h"
 #include "chaos/report/report.h"
 #include "chaos/run/named_values.h"
 #include "chaos/run/output.h"
@@ -35,6 +36,7 @@ static const struct {
 } files[] = {{COMPARISON_NAME, comparison_json},
              {"junit.xml", comparison_junit},
              {"summary.md", comparison_markdown},
+             {PAGE_LINKS_NAME, comparison_links},
              {REPORT_PAGE_NAME, comparison_page}};
 
 struct job {

@@ -23,10 +23,11 @@
 /* ---- The headline ---- */
 
 NOTE(FAILOVER, HEADLINE, HIDE, "Failover", "{duration}")
-NOTE(FAILOVER_NONE, HEADLINE, HIDE, "Failover", "none")
+NOTE(FAILOVER_NONE, HEADLINE, HIDE, "Failover", "no errors")
 NOTE(FAILOVER_UNMEASURED, HEADLINE, HIDE, "Failover", "not measured< (takeover {takeover})>")
 NOTE(LOST, HEADLINE, HIDE, "Lost", "{total} write[|s]< (RPO {-timed}{total_rpo})>{-count}{-rpo}")
 NOTE(LOST_UNKNOWN, HEADLINE, HIDE, "Lost", "unknown")
+NOTE(LOST_OR_STRANDED, HEADLINE, HIDE, "Lost or stranded (RPO)", "{count} write[|s] ({age})")
 NOTE(OVERWRITTEN, HEADLINE, HIDE, "Overwritten", "{total}{-count}")
 
 /* ---- What its figures leave out ---- */
@@ -567,12 +568,9 @@ CAUSE(CAUSE_OVERWRITES, "{count} write[ was|s were] overwritten, because another
       "the overwritten writes.")
 CAUSE(CAUSE_LAG, "Up to {count} write[|s] had not replicated when the Region failed.",
       "Accept an RPO that is longer than your replication lag, or use a strongly consistent "
-      "table.< Your `check` command can read the lost writes from the file "
-      "$TIDEMARK_LOST.{-of_check}>")
+      "table.")
 CAUSE(CAUSE_UNACKNOWLEDGED, "At least {count} write[|s] took effect although the program saw an "
-      "error or a timeout.< {repeated} then took effect again in a retry.>",
-      "If your data has duplicates, make retries safe. Keep the same id in each try, and guard an "
-      "update such as ADD with a condition on that id.")
+      "error or a timeout.< {repeated} then took effect again in a retry.>")
 CAUSE(CAUSE_STRAYS,
       "{count} write[|s] went to another Region, although the item's home Region was available.",
       "Write each item in its home Region. The run's report.html lists these writes.")
@@ -753,7 +751,7 @@ DOUBT(ON_THEIR_WAY, REASON, "Some writes that a Region sent before it was wiped 
       "transit to the other Regions.", "Run `tidemark report` again in a few seconds.")
 DOUBT(WRITES_IN_DOUBT, REMARK,
       "Some writes may have been lost or overwritten. Tidemark cannot tell.",
-      "Bring all Regions back before the run ends, or read the items under \"In doubt\" yourself.")
+      "Read the items under \"In doubt\" yourself.< Or bring {down} back before the run ends.>")
 DOUBT(DOWNTIME_UNSEEN, REASON,
       "Tidemark could not count the writes that had not replicated during an outage.",
       "Kill the Region instead of pausing it. Keep it down for at least a second, while another "

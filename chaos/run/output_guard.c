@@ -42,7 +42,7 @@ static const struct {
     unsigned kinds;
 } names[] = {
     {"@(report.html|junit.xml)?(.part)", ANY_RUN | OUTPUT_DRILL},
-    {"@(" INDEX_NAME "|summary.md)", OUTPUT_DRILL},
+    {"@(" INDEX_NAME "|summary.md|links.css)", OUTPUT_DRILL},
     {"@(" SCENARIO_NAME "|seed|result.json|figures.json)?(.part)", ANY_RUN},
     {"@(events|operations|requests|journeys|lost|affected-operations).ndjson?(.part)", ANY_RUN},
     {"@(history|journal|remains).ndjson.gz?(.part)", ANY_RUN},

@@ -147,7 +147,8 @@ json_t *comparison_objective_lines(const struct comparison *comparison);
 
 void comparison_print(const struct comparison *comparison, bool as_json);
 typedef void comparison_form(const struct comparison *comparison, const char *base, struct buf *to);
-comparison_form comparison_json, comparison_markdown, comparison_junit, comparison_page;
+comparison_form comparison_json, comparison_markdown, comparison_junit, comparison_page,
+    comparison_links;
 /* These two say on standard error why they fail. The second writes the file of --markdown. */
 bool comparison_write(const struct comparison *comparison, comparison_form *form, const char *path);
 struct publish;

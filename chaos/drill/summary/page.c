@@ -40,14 +40,24 @@ static void put_timeline(struct page *page, const struct row *row)
     page_put(page, "</svg>");
 }
 
-/* The result follows the name, so that a phone shows it without scrolling. */
+static void put_link(struct page *page, const char *url, const char *name)
+{
+    if (page->links == NULL)
+        page_put(page, "<a href=\"%s\">%s</a>", url, name);
+    else
+        page_put(page, "<a class=\"linked\" href=\"%s\">%s</a><span class=\"alone\">%s</span>", url,
+                 name, name);
+}
+
+/* The result follows the name. On a phone, each cell stands below the last, behind its heading. */
 static void put_row(struct page *page, struct rows rows, const struct row *row, const char *base)
 {
     struct buf url cleanup(buf_deinit) = {0}, scratch cleanup(buf_deinit) = {0};
+    page_put(page, "<tr><th scope=\"row\">");
     if (comparison_link(row, base, &url))
-        page_put(page, "<tr><th scope=\"row\"><a href=\"%s\">%s</a>", buf_text(&url), row->name);
+        put_link(page, buf_text(&url), row->name);
     else
-        page_put(page, "<tr><th scope=\"row\">%s", row->name);
+        page_put(page, "%s", row->name);
     page_put(page, " <span class=\"muted\">%s</span></th>", row->about);
     comparison_each_column(column, rows)
         if (column->is_result)
@@ -56,7 +66,8 @@ static void put_row(struct page *page, struct rows rows, const struct row *row, 
                      comparison_cell(row, column, &scratch));
     comparison_each_column(column, rows)
         if (!column->is_link && !column->is_result)
-            page_put(page, column->wraps ? "<td>%s</td>" : "<td class=\"nowrap\">%s</td>",
+            page_put(page, "<td class=\"%s\" data-heading=\"%s\">%s</td>",
+                     column->wraps ? "wraps" : "nowrap", column->heading,
                      comparison_cell(row, column, &scratch));
     page_put(page, "<td class=\"course\">");
     put_timeline(page, row);
@@ -83,7 +94,8 @@ static void put_legend(struct page *page, const struct comparison *comparison)
 {
     page_put(page,
              "<p class=\"muted legend\">RTO (recovery time objective): how soon the users' "
-             "operations must work again, and the longest that one may wait. \"None\": they did "
+             "operations must work again, and the longest that one may wait. \"None in\" a time: "
+             "they did "
              "not within the outage. RPO (recovery point objective): how many writes only a dead "
              "Region may have, or how old. They are stranded until it is back, or lost if its data "
              "is destroyed. Overwritten: replaced by a write that had not seen them. %s Timeline: ",
@@ -146,10 +158,17 @@ static void put_list(struct page *page, const char *heading, const char *part, c
     page_lines(page, part, lines);
 }
 
+void comparison_links(const struct comparison *comparison, const char *base, struct buf *to)
+{
+    (void)comparison, (void)base;
+    buf_append_text(to, PAGE_LINKS_STYLE);
+}
+
 void comparison_page(const struct comparison *comparison, const char *base, struct buf *to)
 {
     struct page page cleanup(page_deinit) = {0};
     json_t *setup cleanup(json_decrefp) = comparison_setup_lines(comparison);
+    page.links = comparison->verdict != NULL ? PAGE_LINKS_NAME : NULL; /* only a drill has one */
     page_begin(&page, "Tidemark", comparison->title);
     page_put(
         &page,

@@ -70,11 +70,8 @@ static enum row_failover failover_kind_of(const struct outcome *outcome, struct 
         return ROW_CRASHED;
     if (isfinite(time.most) && note_find(outcome->notes, NOTE_FAILOVER_NONE) != NULL)
         return ROW_NO_ERRORS;
-    return note_find(outcome->notes, NOTE_DID_NOT_FAIL_OVER) != NULL &&
-                   outcome->worst_outage.conduct != FAILOVER_MOVED &&
-                   outcome_has_threshold(outcome, METRIC_FAILED_OVER)
-               ? ROW_STAYED
-               : ROW_TIMED;
+    return json_get_flag(note_find(outcome->notes, NOTE_FAILOVER), "stayed") ? ROW_STAYED
+                                                                             : ROW_TIMED;
 }
 
 /* Returns the longest lag of a link, or 0 if the run used only strong tables. */

@@ -49,14 +49,19 @@ static void put_header(struct page *page)
     const struct outcome *outcome = page->outcome;
     struct overview overview cleanup(overview_deinit);
     overview_init(&overview, outcome);
-    page_begin(page, outcome->evidence->ongoing ? "Tidemark" : facts_exit(outcome->exit),
+    page->links = evidence_is_of_drill(outcome->evidence) ? "../" PAGE_LINKS_NAME : NULL;
+    page_begin(page, outcome->evidence->ongoing ? "Tidemark" : overview.verdict.word,
                overview.title);
+    if (page->links != NULL)
+        page_put(page, "<p class=\"linked back\"><a href=\"../" REPORT_PAGE_NAME
+                       "\">← All outages</a></p>\n");
     page_overview(page, &overview);
     page_operations(page);
     page_writes(page);
-    page_put(page, "<h2>Details</h2>\n<p>%s</p>\n", outcome->scenario->about);
+    page_put(page, "<h2 id=\"details\">Details</h2>\n<p>%s</p>\n", outcome->scenario->about);
     page_lines(page, "figures", overview.details);
     page_put(page, "</header>\n<nav aria-label=\"Contents\"><ul>"
+                   "<li><a href=\"#details\">Details</a></li>"
                    "<li><a href=\"#timeline\">Timeline</a></li>");
     if (judge_first_check(outcome, VERDICT_WRONG) != NULL)
         page_put(page, "<li><a href=\"#wrong\">What is wrong</a></li>");

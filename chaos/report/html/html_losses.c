@@ -24,7 +24,8 @@ static void put_losses(struct page *page, enum rpo_class class, const char *head
         if (losses->at[i].class != class || ++count > page->rows_max)
             continue;
         if (count == 1) {
-            page_put(page, "<h2>%s</h2>\n<div class=\"missing\">", heading);
+            page_put(page, "<h2 id=\"%s\">%s</h2>\n<div class=\"missing\">",
+                     class == RPO_OTHER ? "missing" : "lost", heading);
             page_table(page, heading, "Item", "Value", "In", "#Acknowledged", "#Age at the loss",
                        NULL);
         }

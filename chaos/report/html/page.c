@@ -72,11 +72,14 @@ void page_begin(struct page *page, const char *kind, const char *name)
              "<!DOCTYPE html>\n<html lang=\"en\">\n<head>\n<meta charset=\"utf-8\"/>\n"
              "<meta name=\"viewport\" content=\"width=device-width, initial-scale=1\"/>\n"
              "<meta http-equiv=\"Content-Security-Policy\" content=\"default-src 'none'; "
-             "style-src 'unsafe-inline'; base-uri 'none'; form-action 'none'; "
+             "style-src 'unsafe-inline'%s; base-uri 'none'; form-action 'none'; "
              "script-src 'sha256-%s'\"/>\n<title>%s: %s</title>\n<style>",
-             page_scripts->sha256, kind, name);
+             page->links != NULL ? " 'self' file:" : "", page_scripts->sha256, kind, name);
     buf_append_text(&page->to, page_styles->text);
-    page_put(page, "</style>\n</head>\n<body>\n");
+    page_put(page, "</style>\n");
+    if (page->links != NULL)
+        page_put(page, "<link rel=\"stylesheet\" href=\"%s\"/>\n", page->links);
+    page_put(page, "</head>\n<body>\n");
     page_put(page, patterns);
 }
 

@@ -18,6 +18,7 @@
 #include "conflict/base/bytes.h"
 
 struct page {
+    const char *links; /* the URL of PAGE_LINKS_NAME; NULL: the page is not of a drill */
     const struct outcome *outcome;
     const struct measures *measures;
     struct buf to;
@@ -47,6 +48,10 @@ const char *page_fault_target(struct page *page, const struct evidence_fault *fa
 
 /* The page's title is "KIND: NAME"; page_end closes <main>. */
 void page_begin(struct page *page, const char *kind, const char *name);
+/* A drill's pages link to each other, but people forward one alone. So the class `linked` is
+ * hidden, and `alone` is shown, unless the page finds this file in the drill's folder. */
+#define PAGE_LINKS_NAME "links.css"
+#define PAGE_LINKS_STYLE "body .linked { display: revert }\nbody .alone { display: none }\n"
 void page_end(struct page *page);
 /* page_overview.c. The first opens <header>, which the caller closes after its chart. */
 void page_overview(struct page *page, const struct overview *overview);

@@ -23,7 +23,7 @@ static void put_side(struct page *page, const char *heading, const char *part, c
 {
     if (json_array_size(lines) == 0)
         return;
-    page_put(page, "<section><h2>%s</h2>\n", heading);
+    page_put(page, "<section><h2 id=\"part-%s\">%s</h2>\n", part, heading);
     page_lines(page, part, lines);
     page_put(page, "</section>\n");
 }

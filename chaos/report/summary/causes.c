@@ -41,9 +41,9 @@ static void add_overwrites(struct summary *summary)
              numbers_since(of_failback, least_of(summary, METRIC_LOST_UPDATES)));
 }
 
-static void add_lag(struct summary *summary, enum scenario_metric count, bool of_check)
+static void add_lag(struct summary *summary, enum scenario_metric count)
 {
-    note_add(summary, NOTE_CAUSE_LAG, least_of(summary, count), of_check);
+    note_add(summary, NOTE_CAUSE_LAG, least_of(summary, count));
 }
 
 static void explain_threshold(struct summary *summary, enum scenario_metric metric)
@@ -52,11 +52,11 @@ static void explain_threshold(struct summary *summary, enum scenario_metric metr
     if (metric == METRIC_MISSING)
         add_overwrites(summary);
     if (metric == METRIC_MISSING || metric == METRIC_RPO_COUNT || metric == METRIC_RPO_TIME)
-        add_lag(summary, METRIC_RPO_COUNT, false);
+        add_lag(summary, METRIC_RPO_COUNT);
     else if (scenario_metric_is_stranded(metric))
-        add_lag(summary, METRIC_STRANDED_COUNT, false);
+        add_lag(summary, METRIC_STRANDED_COUNT);
     else if (metric == METRIC_AT_RISK_COUNT || metric == METRIC_AT_RISK_TIME)
-        add_lag(summary, METRIC_AT_RISK_COUNT, false);
+        add_lag(summary, METRIC_AT_RISK_COUNT);
     else if (metric == METRIC_STRAYS)
         note_add(summary, NOTE_CAUSE_STRAYS, least_of(summary, metric));
     summary->about = NULL;
@@ -76,7 +76,8 @@ static void explain_problem(struct summary *summary, const struct check_problem 
     summary->about = NULL;
 }
 
-/* Names the likeliest harm. Only the check knows what it has found, and it may excuse losses. */
+/* Names the likeliest harm, but gives no advice on it. Only the check knows what it has found: it
+ * may excuse losses, or have crashed. */
 static void explain_check(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
@@ -88,10 +89,15 @@ static void explain_check(struct summary *summary)
     const uint64_t repeated = least_of(summary, METRIC_REPEATED_WRITES);
     uint64_t unacknowledged = outcome->accounting.all.counts[ACCOUNTING_NOT_ACKNOWLEDGED];
     numbers_raise(&unacknowledged, repeated);
+    const size_t first = json_array_size(summary->notes);
     if (least_of(summary, METRIC_LOST_UPDATES) > 0)
         add_overwrites(summary);
     else if (note_add(summary, NOTE_CAUSE_UNACKNOWLEDGED, unacknowledged, repeated) == NULL)
-        add_lag(summary, METRIC_RPO_COUNT, true);
+        add_lag(summary, METRIC_RPO_COUNT);
+    for (size_t i = first; i < json_array_size(summary->notes); i++)
+        note_set_text(json_array_get(summary->notes, i), "advice",
+                      "Read your check's last lines, because only they tell why it failed. It can "
+                      "read the missing writes from the file $TIDEMARK_LOST.");
 }
 
 /* ---- A slow failover ---- */

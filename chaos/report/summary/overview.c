@@ -61,7 +61,8 @@ static void add_lines(struct overview *overview, const json_t *all_notes, bool j
         note_lines(notes, (struct note_style){.verdict = judged ? "" : NULL});
     json_each(line, lines) {
         const char *label = json_get_text(line, "label"), *text = json_get_text(line, "text");
-        json_t **list = note_has(line, "part", "headline")   ? &overview->remarks
+        json_t **list = note_has(line, "part", "headline") || note_has(line, "part", "verdict")
+                            ? &overview->remarks
                         : note_has(line, "part", "timeline") ? &overview->events
                         : note_has(line, "part", "figures")  ? &overview->details
                                                              : &overview->targets;

@@ -253,10 +253,14 @@ static json_t *explain_reason(struct summary *summary, enum scenario_metric metr
     if (why == RANGE_PERHAPS_REPEATED)
         return note_add(summary, NOTE_PERHAPS_REPEATED, outcome->missing.repeated_elsewhere,
                         outcome->missing.repeated_in_region);
+    if (why == RANGE_WRITES_IN_DOUBT && (evidence->stalled || evidence->arriving))
+        return note_add(summary, evidence->stalled ? NOTE_NO_QUORUM : NOTE_ON_THEIR_WAY);
     if (why == RANGE_WRITES_IN_DOUBT)
-        return note_add(summary, evidence->stalled    ? NOTE_NO_QUORUM
-                                 : evidence->arriving ? NOTE_ON_THEIR_WAY
-                                                      : NOTE_WRITES_IN_DOUBT);
+        return note_add(summary, NOTE_WRITES_IN_DOUBT,
+                        evidence->down_regions == 0
+                            ? NULL
+                            : evidence_regions_text(evidence, evidence->down_regions,
+                                                    &summary->outcome->arena));
     if (lacks_writes(outcome))
         return explain_no_write(summary);
     if (why == RANGE_NOT_OF_WORKLOAD)

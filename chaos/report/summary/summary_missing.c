@@ -56,14 +56,20 @@ static void add_headline(struct summary *summary)
     uint32_t stranded = count_open(outcome, LOST_DOWN), pending = count_open(outcome, LOST_PENDING);
     const struct range lost = measure(outcome, METRIC_RPO_COUNT),
                        age = measure(outcome, METRIC_RPO_TIME);
+    /* A drill's RPO counts the stranded writes too, here as in its summary. */
+    const bool has_stranded = evidence_is_of_drill(outcome->evidence) &&
+                              measure(outcome, METRIC_STRANDED_COUNT).least > lost.least;
     if (range_is_open(lost) && lost.least == 0)
         note_add(summary, NOTE_LOST_UNKNOWN);
     else
         note_add(summary, NOTE_LOST, note_figure(METRIC_RPO_COUNT, lost),
-                 lost.least > 0 && age.measured, note_figure(METRIC_RPO_TIME, age),
+                 lost.least > 0 && age.measured && !has_stranded, note_figure(METRIC_RPO_TIME, age),
                  figure_without(outcome, METRIC_RPO_COUNT, stranded),
                  note_figure(METRIC_RPO_TIME,
                              stranded > 0 && age.measured ? age_of_lost(outcome, age) : age));
+    if (has_stranded)
+        note_add(summary, NOTE_LOST_OR_STRANDED, summary_figure(summary, METRIC_STRANDED_COUNT),
+                 summary_figure(summary, METRIC_STRANDED_TIME));
     note_add(summary, NOTE_OVERWRITTEN, summary_figure(summary, METRIC_LOST_UPDATES),
              figure_without(outcome, METRIC_LOST_UPDATES, pending));
     note_add(summary,

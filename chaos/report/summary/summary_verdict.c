@@ -64,6 +64,19 @@ static const char *option_of(struct outcome *outcome, const struct scenario_expe
                         of_table ? " of " : "", of_table ? expect->table : "");
 }
 
+/* Names a drill's own thresholds in words, because its user has never typed their keys. NULL: the
+ * label is the user's own. */
+static const char *words_of(struct outcome *outcome, const struct scenario_expect *expect)
+{
+    if (expect->metric == METRIC_FAILOVER && strchr(expect->text, '=') != NULL)
+        return outcome_text(outcome, "RTO %s", strchr(expect->text, '=') + 1);
+    return expect->metric == METRIC_FAILED_OVER      ? "Failed over"
+           : expect->metric == METRIC_SURVIVED       ? "Kept working"
+           : expect->comparison != SCENARIO_AT_LEAST ? NULL
+           : expect->metric == METRIC_TAKEOVER       ? "Time to take over"
+                                                     : "Time of users' errors";
+}
+
 static void add_limit(struct summary *summary, struct outcome_expect *found)
 {
     struct outcome *outcome = summary->outcome;
@@ -92,6 +105,8 @@ static void add_limit(struct summary *summary, struct outcome_expect *found)
         note_set_text(found->note, "shown_label",
                       outcome_text(outcome, "%s%s", info->new_name,
                                    expect->text + strcspn(expect->text, " ")));
+    if (evidence_is_of_drill(outcome->evidence) && words_of(outcome, expect) != NULL)
+        note_set_text(found->note, "shown_label", words_of(outcome, expect));
     note_set_text(found->note, "result", facts_exit(judge_limit(outcome, found)));
     note_set_text(found->note, "tone", !known ? "warning" : holds ? "good" : "bad");
     if (!lacks_lag && (!known || found->range.why == RANGE_ROUTING ||

@@ -66,17 +66,35 @@ static const char *find_awaited_region(const struct outcome *outcome)
     return NULL;
 }
 
+/* Users who never left have only waited for the outage's end, so their time is no failover's. */
+static void add_time(struct summary *summary, struct range time, bool has_awaited)
+{
+    const struct outcome *outcome = summary->outcome;
+    const struct failover_outage outage = outcome->worst_outage;
+    json_t *note = note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
+    if (!has_awaited || outage.conduct == FAILOVER_MOVED ||
+        !outcome_has_threshold(outcome, METRIC_FAILED_OVER))
+        return;
+    json_object_set_new(note, "stayed", json_true());
+    note_set_text(
+        note, "text",
+        text_phrase("none in %s",
+                    facts_text(METRIC_FAILOVER, (double)(outage.to_ns - outage.from_ns)).text)
+            .text);
+}
+
 static void add_headline_of_operations(struct summary *summary, bool struck)
 {
     const struct outcome *outcome = summary->outcome;
     const struct range time = measure(outcome, METRIC_FAILOVER);
     const uint64_t slowest_ns = outcome->operations.figures.slowest.wait_ns;
+    const char *awaited = find_awaited_region(outcome);
     bool none = is_none(outcome, time, struck);
     if (none)
         note_add(summary, NOTE_FAILOVER_NONE);
     else
-        note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
-    note_add(summary, NOTE_DID_NOT_FAIL_OVER, find_awaited_region(outcome));
+        add_time(summary, time, awaited != NULL);
+    note_add(summary, NOTE_DID_NOT_FAIL_OVER, awaited);
     if (!outcome_has_service(outcome))
         summary_explain_range(summary, METRIC_FAILOVER);
     else if (none || slowest_ns >= USER_PATIENCE_NS) /* summary_users goes on */

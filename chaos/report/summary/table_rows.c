@@ -13,8 +13,8 @@
 
 enum { NOTED_MAX = 6 };
 
-const char *const table_rows_headers[TABLE_ROWS_COLUMNS] = {
-    "Table", "Consistency", "Data lost (RPO)", "Overwritten", "Thresholds"};
+const char *const table_rows_headers[TABLE_ROWS_COLUMNS] = {"Table", "Consistency", "Data lost",
+                                                            "Overwritten", "Thresholds"};
 
 struct row {
     const char *name;

@@ -6,7 +6,9 @@ With TIDEMARK_SHOTS=FOLDER, it saves pictures of the pages there."""
 
 import json
 import os
+import re
 import shlex
+import shutil
 import signal
 import subprocess
 import sys
@@ -208,6 +210,8 @@ class Causes(unittest.TestCase):
         drill = self.drills["data"]
         self.assertEqual(drill.code, WRONG)
         self.assertLessEqual({"cause_lag", "cause_unacknowledged"}, set(drill.causes[:3]), drill.printed)
+        hint, = (each for each in drill.table["findings"] if each["check"] == "check" and each["cause"] != "cause_lag")
+        self.assertIn("$TIDEMARK_LOST", hint["advice"])  # and none on the cause, as the check may have crashed
         self.assertEqual([finding["exit_code"] for finding in drill.table["findings"]][:4], [WRONG] * 3 + [SLOW])
         self.assertEqual(drill.note("destroyed", "cause_lag")["count"], drill.table["rows"][0]["figures"]["rpo_count"])
         self.assertEqual([drill.objectives["RPO"][key] for key in ("result", "missed", "outages")], ["missed", 1, 1])
@@ -285,6 +289,51 @@ class TwoMistakes(unittest.TestCase):
                          *(each["text"] for each in self.drill.objectives.values())):
                 self.assertIn(fact, shown)
             self.look(browser, "summary")
+
+    @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+    def test_the_pages_link_to_each_other_unless_one_is_forwarded_alone(self):
+        links = """return [...document.links].filter((link) => link.checkVisibility())
+            .map((link) => link.hash ? document.querySelector(link.hash) != null : link.pathname)"""
+        summary, crash = self.drill.out / "report.html", self.drill.out / "crash/report.html"
+        inbox = make_folder(self.enterContext) / "inbox"
+        inbox.mkdir()
+        with Browser() as browser:
+            for page, other in (summary, crash), (crash, summary):
+                browser.open(str(page))
+                self.assertIn(str(other), browser.run(links))
+                browser.open(shutil.copy(page, inbox))
+                self.assertLessEqual(set(browser.run(links)), {True})
+                self.assertIn("crash", browser.text("tbody th" if page == summary else "h1"))
+            self.assertEqual(browser.run("""return [...document.querySelectorAll("h2")]
+                .filter((part) => !part.id && !part.closest("summary")?.nextElementSibling.id).length"""), 0)
+
+    @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+    def test_an_outages_page_has_the_summarys_figures_in_words_and_in_utc(self):
+        with Browser() as browser:
+            browser.open(str(self.drill.out / "report.html"))
+            rows = browser.run("""return [...document.querySelectorAll(".outages tbody tr")].map((row) =>
+                [row.querySelector("a").pathname, Object.fromEntries([...row.querySelectorAll("[data-heading]")]
+                  .map((cell) => [cell.dataset.heading, cell.innerText]))])""")
+            texts, shared = [browser.text("body")], set()
+            for path, cells in rows:
+                browser.open(path)
+                texts.append(browser.text("body"))
+                for name, text in browser.run("""return [...document.querySelectorAll("#headline dt")]
+                        .map((name) => [name.textContent, name.nextElementSibling.innerText])"""):
+                    if name in cells:
+                        shared.add(name)
+                        self.assertEqual(*(re.findall(r"[\d.,]+|none|no errors", each) for each in (text, cells[name])))
+                self.assertNotRegex(browser.text("header"), r"failed_over|survived|user_outage|--failover")
+            self.assertEqual(len(shared), 3, shared)
+            self.assertEqual(set(re.findall(r"\d\d:\d\d:\d\d(....)", " ".join(texts))), {" UTC"})
+
+    @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
+    def test_a_phone_shows_the_whole_table(self):
+        with Browser() as browser:
+            browser.show(360)
+            browser.open(str(self.drill.out / "report.html"))
+            self.assertLessEqual(browser.run("""return Math.max(...[...document.querySelectorAll(".outages td")]
+                .map((cell) => cell.getBoundingClientRect().right))"""), 360)
 
     @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")
     def test_a_timeline_shows_the_failures_within_the_outage(self):

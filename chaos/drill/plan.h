@@ -13,6 +13,8 @@
 /* Prints a refusal, and is false. A function that fills `error` leaves the code to its caller. */
 #define drill_refuse(refusal, ...) (terminal_refuse(refusal, __VA_ARGS__), false)
 
+enum { DRILL_RETURNED_MS = 15000 }; /* for which a run goes on after its last user is back */
+
 struct drill_runbook {
     const char *failover, *failback; /* commands; each may be NULL */
     const char *delay, *timeout;
@@ -23,7 +25,6 @@ struct drill_times {
     struct phrase down, after; /* the second counts from the end of a runbook's failback */
     uint64_t overtime_ms;      /* by which an outage runs on while users have not recovered */
     uint64_t early_ms;         /* by which the last phase is shorter if users are back at once */
-    uint64_t returned_ms;      /* for which a run goes on after its last user is back */
 };
 
 /* Times are checked texts, such as "5s". */

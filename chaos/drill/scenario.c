@@ -15,6 +15,7 @@
 
 enum { EARLIER_S = 10, WALL_DEFAULT_S = 600, WALL_SPARE_S = 120, UNTIL_LEAST_MS = 100 };
 enum { COLD_START_MAX_MS = 15000 }; /* for which the outage waits */
+enum { CROSSING_MAX_MS = 60000 };   /* for which a run waits for the journeys that change Region */
 
 static bool has_strong(const struct drill_plan *plan)
 {
@@ -289,24 +290,34 @@ static void put_after(const struct drill_plan *plan, const struct drill_outage *
     put_with_command(
         plan, json_pack("{s:s, s:s}", "name", "after", "do", "heal-all"),
         runbook_of(plan, outage).failback, *plan->times.after.text == 0 ? plan->after : NULL,
-        json_pack(
-            "{s:s, s:o, s:o*}", "name", "returning", "for",
-            early_ms > 0 ? time_of(drill_ms_of(plan->after) - early_ms) : json_string(plan->after),
-            "until",
-            early_ms > 0 ? json_pack("{s:o, s:o}", "returned", time_of(plan->times.returned_ms),
-                                     "timeout", time_of(early_ms))
-                         : NULL),
+        json_pack("{s:s, s:o, s:o*}", "name", "returning", "for",
+                  early_ms > 0 ? time_of(drill_ms_of(plan->after) - early_ms)
+                               : json_string(plan->after),
+                  "until",
+                  early_ms > 0 ? json_pack("{s:o, s:o}", "returned", time_of(DRILL_RETURNED_MS),
+                                           "timeout", time_of(early_ms))
+                               : NULL),
         to);
+}
+
+/* One journey must end at the failback before those begin that change Region. Returns 0 if the user
+ * has set the run's end, or brings nobody back. */
+static uint64_t crossing_ms(const struct drill_plan *plan)
+{
+    return plan->journeys.count > 0 && *plan->times.after.text != 0 &&
+                   (plan->runbook.failover == NULL || plan->runbook.failback != NULL)
+               ? CROSSING_MAX_MS + 2 * journey_wait_ms(plan)
+               : 0;
 }
 
 void drill_write_scenario(const struct drill_plan *plan, const struct drill_outage *outage,
                           uint64_t seed, struct buf *to)
 {
     const bool has_runbook = plan->runbook.failover != NULL || plan->runbook.failback != NULL;
-    uint64_t wall_s =
-        drill_length_ns(plan, outage) / ENGINE_SECOND_NS + WALL_SPARE_S +
-        (plan->times.overtime_ms + (has_runbook ? 2 * drill_ms_of(plan->runbook.timeout) : 0)) /
-            1000;
+    uint64_t wall_s = drill_length_ns(plan, outage) / ENGINE_SECOND_NS + WALL_SPARE_S +
+                      (plan->times.overtime_ms + crossing_ms(plan) +
+                       (has_runbook ? 2 * drill_ms_of(plan->runbook.timeout) : 0)) /
+                          1000;
     put("{\n  \"name\": ", json_string(outage->row.name), to);
     put(",\n  \"about\": ", json_string(outage->row.about), to);
     buf_printf(to, ",\n  \"seed\": %" PRIu64, seed);
@@ -339,6 +350,11 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
             to);
     put_loss(plan, outage, to);
     put_after(plan, outage, to);
+    if (crossing_ms(plan) > 0)
+        put(next_phase,
+            json_pack("{s:s, s:{s:o, s:o}}", "name", "crossing", "until", "returned",
+                      time_of(UNTIL_LEAST_MS), "timeout", time_of(crossing_ms(plan))),
+            to);
     put("\n  ],\n  \"expect\": ", expect_of(plan, outage), to);
     put(",\n  \"check\": ", command_of(plan->check, plan->check_words), to);
     put(",\n  \"check_timeout\": ", json_string(plan->check_timeout), to);

@@ -11,7 +11,7 @@
 #include "conflict/base/check.h"
 
 #define MS_NS UINT64_C(1000000)
-enum { DOWN_LEAST_MS = 20000, SPARE_MS = 5000, RETURNED_MS = 15000 };
+enum { DOWN_LEAST_MS = 20000, SPARE_MS = 5000 };
 
 uint64_t drill_ms_of(const char *time)
 {
@@ -68,11 +68,8 @@ void drill_fit_times(struct drill_plan *plan, const struct service_settings *ser
         longer(delay_ms + wait_ms + room_ms(needed_ns(plan, service) - delay_ms * MS_NS),
                longer(longest_wait_ms(&plan->thresholds, false),
                       longer(DOWN_LEAST_MS, delay_ms + SPARE_MS)));
-    /* At the failback, one journey must end before those begin that change Region. */
-    times->returned_ms = RETURNED_MS + 2 * wait_ms;
     const uint64_t after_ms =
-        longer(service->regions != 0 ? room_ms(service_move_ns(service)) : 0, RETURNED_MS) +
-        2 * wait_ms;
+        longer(service->regions != 0 ? room_ms(service_move_ns(service)) : 0, DRILL_RETURNED_MS);
     if (plan->down == NULL) {
         times->down = text_phrase("%.15gs", (double)down_ms / 1e3);
         times->overtime_ms = beyond(longest_wait_ms(&plan->thresholds, true), down_ms);
@@ -81,7 +78,7 @@ void drill_fit_times(struct drill_plan *plan, const struct service_settings *ser
     if (plan->after == NULL) {
         times->after = text_phrase("%.15gs", (double)after_ms / 1e3);
         times->early_ms =
-            beyond(after_ms, longer(settle_ms > 0 ? settle_ms + SPARE_MS : 0, times->returned_ms));
+            beyond(after_ms, longer(settle_ms > 0 ? settle_ms + SPARE_MS : 0, DRILL_RETURNED_MS));
         plan->after = times->after.text;
     }
 }

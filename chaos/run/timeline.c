@@ -68,7 +68,8 @@ static void observe_load(struct run *run, struct engine_load *ret)
         ret->homes_written =
             home_counts_wait(run, engine_phase(engine)->until.homes_written, engine->phase_ns);
     ret->returned = instances_routing(run->cluster.instances).has_returned &&
-                    !instances_are_starting(run->cluster.instances);
+                    !instances_are_starting(run->cluster.instances) &&
+                    (run->sender == NULL || !sender_is_crossing(run->sender));
     ret->calm_ns = engine_awaits_calm(engine, run->loop.mono_ns) ? find_calm(run) : UINT64_MAX;
     ret->program_ended = run->program_told;
     ret->step_done =

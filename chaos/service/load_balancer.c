@@ -179,8 +179,9 @@ static uint16_t name_location(struct instances *instances, struct bytes url)
 {
     struct buf masked cleanup(buf_deinit) = {0};
     mask_append(instances->config.cluster->mask, url, &masked);
-    return naming_add_location(&instances->operations.locations, buf_view(&masked),
-                               &instances->name);
+    buf_reset(&instances->name);
+    naming_print_location(buf_view(&masked), &instances->name);
+    return operation_texts_add(&instances->operations.locations, buf_view(&instances->name));
 }
 
 uint8_t instances_route(struct instances *instances, uint64_t user)
@@ -332,7 +333,9 @@ static void log_operation(const struct instance *instance, const struct relay_re
     user_request_set_kind(log, kind, (uint16_t)result->status, &operation);
     if (kind == USER_CLIENT_ERROR && result->request->note == SENDER_USER)
         operation.outcome = OPERATION_FAILED;
-    if (kind == USER_GOOD && result->location.len > 0)
+    /* The sender judges the redirects of journeys, which may have saved them. */
+    if (kind == USER_GOOD && result->location.len > 0 &&
+        !instance->instances->settings->has_journeys)
         operation.location = name_location(instance->instances, result->location);
     struct operation_id id;
     memcpy(&id, result->request->label, sizeof(id));

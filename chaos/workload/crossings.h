@@ -20,9 +20,9 @@ struct crossing {
     uint8_t from, to;
 };
 
-struct crossings { /* all zero at first */
+struct crossings { /* Set each user's home, and zero the rest. */
     struct {
-        bool seen, moved;
+        bool moved, is_back;
         uint8_t home, away;
     } users[CROSSINGS_USERS];
     struct {
@@ -37,6 +37,10 @@ void crossings_note_served(struct crossings *crossings, uint32_t user, uint8_t r
 /* The user has ended a journey in one Region, and has begun it after the end of all faults. */
 void crossings_note_success(struct crossings *crossings, uint32_t user, uint32_t journey,
                             uint8_t region);
+/* Makes all crossings due if a user is back, because the run ends before they have had a turn. */
+void crossings_end(struct crossings *crossings);
+/* Whether users have moved, and some journey has yet to begin a crossing. */
+bool crossings_are_left(const struct crossings *crossings, const struct request_list *list);
 /* Takes the next crossing that is due for the journey with this index, if there is one. */
 struct crossing crossings_take(struct crossings *crossings, const struct request_list *list,
                                uint32_t journey);

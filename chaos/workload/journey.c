@@ -190,6 +190,20 @@ static bool check_expects(const struct journey *journey, struct response *respon
     return true;
 }
 
+/* Notes each part of a URL by itself, because a key has only the id in /orders/ID. */
+static void note_value(const struct journey *journey, struct bytes value, struct key_owners *owners)
+{
+    key_owners_add(owners, value, journey->id);
+    if (!bytes_starts_with(value, bytes_literal("/")) && !text_contains(value, "://"))
+        return;
+    for (size_t from = 0, to = 0; to <= value.len; to++) {
+        if (to < value.len && strchr("/?&=#", value.at[to]) == NULL)
+            continue;
+        key_owners_add(owners, bytes_make(value.at + from, to - from), journey->id);
+        from = to + 1;
+    }
+}
+
 static void take_saves(struct journey *journey, struct response *response, bool keeps,
                        struct key_owners *owners)
 {
@@ -203,7 +217,7 @@ static void take_saves(struct journey *journey, struct response *response, bool 
             refuse(response, is_null ? "got null as `%s`" : "got over 16 KiB as `%s`", &save->path);
             return;
         }
-        key_owners_add(owners, text, journey->id);
+        note_value(journey, text, owners);
         if (keeps)
             journey->values[save->name] = (struct placeholder_value){
                 bytes_copy_text(&journey->arena, text), response->is_json};
@@ -234,6 +248,7 @@ struct step_result journey_take_response(struct journey *journey, const struct h
         answer, .result = {STEP_SERVED, .status = (uint16_t)answer->status}};
     take_cookies(journey, answer, wall_ms, keeps ? &journey->cookies : &(struct cookie_jar){0},
                  owners);
+    note_value(journey, http_answer_header(answer, "location"), owners);
     if (journey->step->reads_body)
         response.body = json_limit_parse(text_skip_byte_order_mark(answer->body), JSON_DECODE_ANY);
     if (check_expects(journey, &response))

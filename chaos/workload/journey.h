@@ -62,8 +62,8 @@ bool journey_make_request(const struct journey *journey, uint64_t wall_ms,
                           struct journey_request *request, struct step_result *ret_result);
 /* Judges a response by its status alone. */
 struct step_result journey_judge_status(const struct http_answer *answer);
-/* Checks a served response's `expect`, and gives its values and cookies to `owners`. With `keeps`,
- * the later steps get them. */
+/* Checks a served response's `expect`, and gives its values, cookies and location to `owners`. With
+ * `keeps`, the later steps get them. */
 struct step_result journey_take_response(struct journey *journey, const struct http_answer *answer,
                                          uint64_t wall_ms, bool keeps, struct key_owners *owners);
 

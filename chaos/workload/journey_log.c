@@ -9,6 +9,8 @@
 #include "chaos/history/operations/user_request.h"
 #include "conflict/base/alloc.h"
 
+enum { LOCATION_BYTES_SHOWN = 40 };
+
 /* A line of `requests` gets the name that the load balancer would give it. */
 static uint16_t add_name(struct journey_log *log, const struct listed_journey *listed,
                          const struct listed_request *step, struct operation_texts *names)
@@ -58,24 +60,56 @@ const char *journey_log_step_name(const struct journey_log *log, const struct jo
     return operation_texts_get(&log->steps.names, step_of(log, journey)->name);
 }
 
-/* A usual location is a pattern, because a random id may lack digits, and so look like a word. */
-bool journey_log_take_redirect(struct journey_log *log, const struct journey *journey,
-                               struct bytes url, bool before_faults, struct operation *row)
+/* Writes the path with a * for each segment in which the other path differs. */
+static void blur(const char *path, const char *other, struct buf *to)
+{
+    for (;;) {
+        const size_t len = strcspn(path, "/"), other_len = strcspn(other, "/");
+        const bool differs = len != other_len || memcmp(path, other, len) != 0;
+        buf_append(to, differs ? "*" : path, differs ? 1 : len);
+        if (path[len] == 0)
+            return;
+        buf_append_u8(to, '/');
+        path += len + 1;
+        other += other_len + (other[other_len] != 0);
+    }
+}
+
+static const char *location_text(const struct journey_log *log, uint16_t number)
+{
+    return number != 0 ? operation_texts_get(&log->steps.locations, number) : "";
+}
+
+/* A usual location is a pattern, because a random id may lack digits, and so look like a word. The
+ * row gets the pattern, so the judge finds it usual too. */
+struct step_result journey_log_take_redirect(struct journey_log *log, const struct journey *journey,
+                                             struct bytes url, bool before_faults,
+                                             struct operation *row)
 {
     struct logged_step *step = step_of(log, journey);
-    struct operation_texts *locations = &log->steps.locations;
-    struct buf masked cleanup(buf_deinit) = {0};
-    mask_append(log->mask, url, &masked);
-    row->location = naming_add_location(locations, buf_view(&masked), &log->scratch);
-    for (uint32_t i = 0; i < step->location_count; i++)
-        if (step->locations[i] == row->location ||
-            (step->locations[i] != 0 && row->location != 0 &&
-             fnmatch(operation_texts_get(locations, step->locations[i]),
-                     operation_texts_get(locations, row->location), FNM_PATHNAME) == 0))
-            return true;
+    const struct step_result served = {STEP_SERVED, .status = row->status};
+    struct buf path cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
+    mask_append(log->mask, url, &text);
+    naming_print_location(buf_view(&text), &path);
+    for (uint32_t i = 0; i < step->location_count; i++) {
+        row->location = step->locations[i];
+        const char *usual = location_text(log, row->location);
+        if (strcmp(usual, buf_text(&path)) == 0 ||
+            fnmatch(usual, buf_text(&path), FNM_PATHNAME) == 0)
+            return served;
+    }
+    buf_reset(&text);
+    if (before_faults && step->location_count >= JOURNEY_LOCATIONS_PLAIN)
+        blur(buf_text(&path), location_text(log, row->location), &text);
+    row->location =
+        operation_texts_add(&log->steps.locations, buf_view(text.len > 0 ? &text : &path));
     if (before_faults && step->location_count < JOURNEY_LOCATIONS_MAX)
         step->locations[step->location_count++] = row->location;
-    return before_faults;
+    if (before_faults)
+        return served;
+    text_line(buf_view(&path), LOCATION_BYTES_SHOWN, &text);
+    return (struct step_result){STEP_WRONG, row->status,
+                                text_phrase("got a new redirect, to %s", buf_text(&text))};
 }
 
 static void add_row(struct operation_log *to, const struct journey *journey, struct operation row)

@@ -11,7 +11,10 @@
 #include "chaos/history/operations/operation_log.h"
 #include "chaos/workload/journey.h"
 
-enum { JOURNEY_LOCATIONS_MAX = 64 }; /* the usual redirects of one step. Further ones are new */
+enum {
+    JOURNEY_LOCATIONS_PLAIN = 4, /* a step's redirects to further paths differ by an id */
+    JOURNEY_LOCATIONS_MAX = 64   /* the usual redirects of one step. Further ones are new */
+};
 
 struct journey_log {
     const struct request_list *list;
@@ -40,10 +43,11 @@ void journey_log_deinit(struct journey_log *log);
 
 /* Returns the name of the journey's present step. */
 const char *journey_log_step_name(const struct journey_log *log, const struct journey *journey);
-/* Notes the location of a redirect in `row`, and returns whether the step had it before any fault.
- */
-bool journey_log_take_redirect(struct journey_log *log, const struct journey *journey,
-                               struct bytes url, bool before_faults, struct operation *row);
+/* Judges a redirect, which is served if the step had it before any fault. `row` has its status, and
+ * gets its location. */
+struct step_result journey_log_take_redirect(struct journey_log *log, const struct journey *journey,
+                                             struct bytes url, bool before_faults,
+                                             struct operation *row);
 /* These two take a row with its times and its Region. Without a result, it is unfinished. */
 void journey_log_add_step(const struct journey_log *log, const struct journey *journey,
                           struct operation row, const struct step_result *result,

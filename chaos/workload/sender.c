@@ -31,7 +31,7 @@ struct sender {
     uint64_t began_ns, first; /* the time and the number of this schedule's first journey */
     struct sender_counts counts;
     struct list journeys; /* the open ones */
-    uint32_t journey_count, request_count, request_max;
+    uint32_t journey_count, crossing_count, request_count, request_max;
     struct rng rng;
     struct crossings crossings;
     struct journey_request request; /* the last one */
@@ -102,6 +102,7 @@ static void end_journey(struct open_journey *open, const struct step_result *res
         client_cancel(open->request);
     list_remove(&open->link);
     open->sender->journey_count--;
+    open->sender->crossing_count -= open->crossing.step != NULL;
     journey_deinit(&open->journey);
     if (open->has_timer)
         uv_close((uv_handle_t *)&open->timer, free_journey);
@@ -165,14 +166,12 @@ static struct step_result judge_response(struct open_journey *open,
     const struct sender_config *config = &open->sender->config;
     struct step_result result = journey_judge_status(answer);
     row->status = result.status;
+    if (result.outcome == STEP_SERVED && operation_is_redirect(row))
+        result = journey_log_take_redirect(config->log, &open->journey,
+                                           http_answer_header(answer, "location"),
+                                           config->faults_ended_ns(config->context) == 0, row);
     if (result.outcome != STEP_SERVED)
         return result;
-    if (operation_is_redirect(row) &&
-        !journey_log_take_redirect(config->log, &open->journey,
-                                   http_answer_header(answer, "location"),
-                                   config->faults_ended_ns(config->context) == 0, row))
-        return (struct step_result){STEP_WRONG, result.status,
-                                    text_phrase("got a new redirect, with status %d", row->status)};
     return journey_take_response(&open->journey, answer, config->loop->wall_ms, !repeats_step(open),
                                  &config->log->owners);
 }
@@ -300,6 +299,7 @@ static struct open_journey *open_journey(struct sender *sender, uint64_t number,
     journey_init(&open->journey, &sender->config.requests->at[index], id, open->user);
     list_append(&sender->journeys, &open->link);
     sender->journey_count++;
+    sender->crossing_count += crossing.step != NULL;
     return open;
 }
 
@@ -314,6 +314,12 @@ static void begin_journey(struct sender *sender, uint64_t number)
     send_try(open_journey(sender, number, index,
                           may_cross ? crossings_take(&sender->crossings, config->requests, index)
                                     : (struct crossing){0}));
+}
+
+bool sender_is_crossing(const struct sender *sender)
+{
+    return sender->crossing_count > 0 ||
+           crossings_are_left(&sender->crossings, sender->config.requests);
 }
 
 void sender_copy_steps(const struct sender *sender, struct operation_log *to)
@@ -426,6 +432,8 @@ struct sender *sender_new(const struct sender_config *config)
                                                   .connections_max = SENDER_OPEN_MAX,
                                                   .answer_bytes_max = JOURNEY_RESPONSE_BYTES_MAX,
                                                   .idle_ms_max = IDLE_MS_MAX});
+    for (uint32_t i = 0; i < USERS && config->log != NULL; i++)
+        sender->crossings.users[i].home = config->route(config->context, REQUEST_FIRST_USER + i);
     check(uv_poll_init(&config->loop->uv, &sender->timer, sender->timer_fd) == 0);
     check(uv_poll_start(&sender->timer, UV_READABLE, on_timer) == 0);
     return sender;
@@ -447,6 +455,7 @@ void sender_free(struct sender *sender)
     loop_task_cancel(&sender->task);
     const struct request_list *list = sender->config.requests;
     uint64_t number = sender->counts.due;
+    crossings_end(&sender->crossings);
     for (uint32_t i = 0; i < list->count; i++)
         for (struct crossing due; (due = crossings_take(&sender->crossings, list, i)).step != NULL;)
             (void)open_journey(sender, number++, i, due);

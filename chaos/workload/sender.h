@@ -55,6 +55,8 @@ void sender_free(struct sender *sender);
 /* Starts a new schedule unless one runs, or stops it. Open journeys go on. */
 void sender_set_running(struct sender *sender, bool running);
 struct sender_counts sender_counts(const struct sender *sender);
+/* Whether journeys have yet to change Region, or are on their way. */
+bool sender_is_crossing(const struct sender *sender);
 /* Fills an empty log with the steps of the sender's own, and with those that wait. */
 void sender_copy_steps(const struct sender *sender, struct operation_log *to);
 

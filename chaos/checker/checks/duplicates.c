@@ -39,11 +39,14 @@ static void check_repeats(struct check_finding *finding)
 void check_of_duplicates(struct check_finding *finding)
 {
     check_repeats(finding);
-    check_take_harm(
-        finding, HARM_DUPLICATED, "stored more items than usual",
-        finding->outcome->evidence->journeys.count > 0
-            ? "Make each item's key from the request, such as from its idempotency key, so that a "
-              "repeat writes the same item. A lookup in the local Region can miss the first write."
-            : "Retry with the same key, because a write that got an error may have taken "
-              "effect.");
+    if (finding->outcome->evidence->journeys.count > 0)
+        check_take_harm(
+            finding, HARM_DUPLICATED, "stored more items, or added to one more often, than usual",
+            "Make each item's key from the request, such as from its idempotency key, so that a "
+            "repeat writes the same item. A lookup in the local Region can miss the first write. "
+            "Give an ADD a condition that fails once it has taken effect.");
+    else
+        check_take_harm(finding, HARM_DUPLICATED, "stored more items than usual",
+                        "Retry with the same key, because a write that got an error may have taken "
+                        "effect.");
 }

@@ -17,8 +17,10 @@ struct habit {            /* of one name */
     uint64_t last_lag_ns; /* the time from that success to its last item */
     uint64_t tables;      /* in which its successes before the outage have written items */
     uint32_t successes, items;
-    bool skips;  /* one of those successes had no write */
-    bool varies; /* they wrote different numbers of items, or may have */
+    uint32_t additions;
+    bool adds_variously; /* they made different numbers of additions */
+    bool skips;          /* one of those successes had no write */
+    bool varies;         /* they wrote different numbers of items, or may have */
 };
 
 struct study {
@@ -83,7 +85,9 @@ static void learn_habits(struct study *study)
             continue;
         habit->skips |= trace->stored_ns == 0;
         habit->varies |= trace->uncounted || (habit->successes > 0 && trace->items != habit->items);
+        habit->adds_variously |= habit->successes > 0 && trace->additions != habit->additions;
         habit->items = trace->items;
+        habit->additions = trace->additions;
         habit->tables |= trace->tables;
         habit->successes++;
     }
@@ -147,7 +151,11 @@ static void judge_success(struct study *study, const struct operation *row)
                                                     trace.items - trace.unfinished < habit->items);
     const bool has_worker = habit->lag_ns > OPERATION_CLOCK_MARGIN_NS;
     const bool may_be_queued = has_worker && habit->last_ns < row->start_ns;
-    if (has_count && trace.items > habit->items)
+    /* The tries of a journey's step are separate calls, so none of them is a repeated request. */
+    const bool has_added_more = study->log == &study->outcome->evidence->journeys &&
+                                !habit->adds_variously && habit->additions > 0 &&
+                                trace.additions > habit->additions;
+    if ((has_count && trace.items > habit->items) || has_added_more)
         affected_add(&study->tracer, HARM_DUPLICATED, false);
     else if (has_fewer && !was_refused(study, row, &trace) && !is_cut_short(study, row))
         affected_add(&study->tracer, HARM_DROPPED,
@@ -168,6 +176,20 @@ static void judge_successes(struct study *study)
 }
 
 /* ---- All ---- */
+
+static void count_unclaimed(const struct study *study)
+{
+    struct outcome *outcome = study->outcome;
+    const struct versions_claim *claims;
+    for (uint32_t i = 0; study->log == &outcome->evidence->journeys && i < outcome->history.count;
+         i++) {
+        const struct history_op *op = &outcome->history.ops[i];
+        outcome->affected.unclaimed += op->written != 0 &&
+                                       op->invoke_ns >= outcome->evidence->ids_since_ns &&
+                                       op->return_ns < study->outage_ns &&
+                                       versions_find_claims(outcome->versions, i, &claims) == 0;
+    }
+}
 
 /* The earlier steps of a rejected journey have succeeded, so their losses are listed too. */
 static void excuse_journeys(struct study *study)
@@ -249,6 +271,7 @@ bool affected_judge(struct outcome *outcome, struct verdict *ret)
     excuse_journeys(&study);
     if (!outcome->evidence->tally.has_gap && study.outage_ns != UINT64_MAX) {
         learn_habits(&study);
+        count_unclaimed(&study);
         list_refusals(&study);
         judge_successes(&study);
     }

@@ -37,7 +37,8 @@ struct affected {
     uint32_t successes;             /* that have an id */
     uint32_t checked;               /* those of them whose name stores */
     uint32_t unowned;               /* missing writes that hold no id */
-    bool *excused; /* by row: a rejected journey that affected_was_stranded; may be NULL */
+    uint32_t unclaimed; /* with journeys: the writes before the outage that belong to none */
+    bool *excused;      /* by row: a rejected journey that affected_was_stranded; may be NULL */
 };
 
 struct outcome;
@@ -71,6 +72,7 @@ struct affected_trace {
     uint64_t tables;     /* of `items` */
     uint32_t items;      /* that it has put or updated for itself alone */
     uint32_t unfinished; /* those of them to which its last write has failed for good */
+    uint32_t additions;  /* its updates that built on a value, as ADD does, and still stand */
     bool uncounted;      /* it may have written further items */
     bool unsure;         /* nobody knows whether some write of it took effect */
     bool failed;         /* a write of it has failed, and not by its condition */

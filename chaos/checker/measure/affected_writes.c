@@ -195,6 +195,19 @@ static uint64_t table_of(const struct affected_tracer *tracer, uint32_t write)
     return UINT64_C(1) << tracer->writes[write].op->table % 64;
 }
 
+static bool is_addition(const struct affected_tracer *tracer, const struct own_write *write)
+{
+    const uint8_t harm = tracer->fates[index_of(tracer, write)].harm;
+    if (!tracer->made[index_of(tracer, write)] || write->op->paths == 0 || write->claim->shared ||
+        harm == HARM_LOST || harm == HARM_OVERWRITTEN)
+        return false;
+    const struct versions_paths paths = tracer->outcome->versions->paths[write->op->paths];
+    for (uint32_t i = 0; i < paths.count; i++)
+        if (paths.at[i].method == VERSIONS_BUILDS && paths.at[i].change >= VERSIONS_CREATED)
+            return true;
+    return false;
+}
+
 static void trace_item(const struct affected_tracer *tracer, uint32_t first, uint32_t end,
                        struct affected_trace *trace)
 {
@@ -204,6 +217,7 @@ static void trace_item(const struct affected_tracer *tracer, uint32_t first, uin
         const struct history_op *op = tracer->writes[i].op;
         trace->refused |= op->reason == HISTORY_REASON_CONDITION && state != ITEM_OWN;
         trace->failed |= !history_answered(op);
+        trace->additions += is_addition(tracer, &tracer->writes[i]);
         numbers_lower(&stored_ns, op->return_ns);
     }
     if ((state == ITEM_TOUCHED || state == ITEM_OWN) &&

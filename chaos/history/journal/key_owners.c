@@ -68,12 +68,14 @@ static void add_owners(struct key_owners *owners, uint8_t entry, struct journal_
     for (size_t from = 2; from < owners->key.len; from++) {
         if (isalnum(text[from - 1]))
             continue;
+        size_t least = KEY_OWNERS_PART_BYTES_MIN;
         for (size_t to = from + 1; to + 1 < owners->key.len &&
                                    to - from <= KEY_OWNERS_VALUE_BYTES_MAX && text[to - 1] != '"';
              to++) {
+            least = isalpha(text[to - 1]) ? KEY_OWNERS_WORD_BYTES_MIN : least;
             const bool is_whole = memcmp(text + from - 2, ":\"", 2) == 0 && text[to] == '"';
             const struct operation_id *id =
-                is_whole || (to - from >= KEY_OWNERS_PART_BYTES_MIN && !isalnum(text[to]))
+                is_whole || (to - from >= least && !isalnum(text[to]))
                     ? find_owner(owners, bytes_make(text + from, to - from))
                     : NULL;
             if (id != NULL)

@@ -11,6 +11,7 @@
 enum {
     /* A shorter value must be a whole attribute, because many dates and ids have it as a part. */
     KEY_OWNERS_PART_BYTES_MIN = 8,
+    KEY_OWNERS_WORD_BYTES_MIN = 5,     /* likewise, if it has a letter */
     KEY_OWNERS_VALUE_BYTES_MAX = 2048, /* as a partition key */
     KEY_OWNERS_MAX = 1 << 24
 };

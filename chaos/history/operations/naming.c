@@ -60,17 +60,14 @@ static size_t print_request(struct bytes head, struct buf *to)
     return method.len + 1;
 }
 
-uint16_t naming_add_location(struct operation_texts *locations, struct bytes url,
-                             struct buf *scratch)
+void naming_print_location(struct bytes url, struct buf *to)
 {
     struct bytes rest = url;
     (void)take_until(&rest, "/?#"); /* the scheme */
     const bool has_host = text_take_prefix(&rest, "//");
     (void)take_until(&rest, "/?#");
-    buf_reset(scratch);
-    print_path(has_host ? rest : url, scratch);
-    return operation_texts_add(locations, has_host && scratch->len == 0 ? bytes_literal("/")
-                                                                        : buf_view(scratch));
+    print_path(has_host ? rest : url, to);
+    buf_append_text(to, has_host && to->len == 0 ? "/" : "");
 }
 
 uint16_t naming_add_request(struct operation_texts *names, struct bytes head, struct buf *scratch)

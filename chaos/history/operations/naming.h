@@ -26,10 +26,8 @@ _Static_assert(NAMES_MAX <= 64, "a set of names is one word");
 /* Adds the name of an HTTP request, and returns its number: its method and its path, with `*` for
  * each segment like an id. If `names` is full, it gets the name that its method shares. */
 uint16_t naming_add_request(struct operation_texts *names, struct bytes head, struct buf *scratch);
-/* Adds the path of a redirect's target, in the form that a name has it. 0: there is no path, or
- * `locations` is full. */
-uint16_t naming_add_location(struct operation_texts *locations, struct bytes url,
-                             struct buf *scratch);
+/* Writes the path of a redirect's target into an empty buffer, in the form that a name has it. */
+void naming_print_location(struct bytes url, struct buf *to);
 /* Chooses the names. Those of the load balancer go by the requests that ended before
  * `calm_until_ns`. The texts borrow the log and the arena. */
 void naming_choose(const struct operation_log *log, uint64_t calm_until_ns, struct arena *arena,

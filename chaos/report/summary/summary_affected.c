@@ -100,6 +100,9 @@ void summary_affected(struct summary *summary)
     if (all->checked == 0 && outcome->evidence->fault_count > 0 &&
         outcome->evidence->tally.promised > 0)
         note_add(summary, NOTE_OPERATIONS_UNCHECKED);
+    else if (all->unclaimed >=
+             AFFECTED_STORES_MIN) /* the outage may cut a few off from their ids */
+        note_add(summary, NOTE_WRITES_UNCLAIMED, all->unclaimed);
     if (outcome->versions->ids_cut)
         note_add(summary, NOTE_IDS_CUT, (uint32_t)JOURNAL_IDS_MAX);
 }

@@ -49,6 +49,18 @@ static json_t *add_refused_ports(struct summary *summary, json_t *ports)
     return note_add(summary, NOTE_REFUSED_PORTS, ports, buf_text(&line));
 }
 
+/* A service that rejects each journey has had no reason to call DynamoDB. */
+static bool has_only_rejections(const struct operation_log *journeys)
+{
+    bool any = false;
+    operations_each(row, journeys) {
+        if (row->outcome != OPERATION_UNFINISHED && row->status / 100 != 4)
+            return false;
+        any |= row->status != 0;
+    }
+    return any;
+}
+
 void summary_sandbox(struct summary *summary)
 {
     const struct evidence *evidence = summary->outcome->evidence;
@@ -71,7 +83,7 @@ void summary_sandbox(struct summary *summary)
     bool blocked = note_add(summary, NOTE_UNKNOWN_NAMES, names) != NULL;
     blocked |= add_refused_ports(summary, ports) != NULL;
     if (sandbox && !blocked && evidence_is_of_drill(evidence) && evidence->fault_count == 0 &&
-        evidence->tally.requests == 0)
+        evidence->tally.requests == 0 && !has_only_rejections(&evidence->journeys))
         note_add(summary, NOTE_SANDBOX_UNUSED);
     if (!untested_lacks_sandbox(summary->outcome))
         note_add(summary, sandbox ? NOTE_NO_LOOKUP_FAILED : NOTE_DNS_WITHOUT_SANDBOX,

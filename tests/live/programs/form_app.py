@@ -5,6 +5,8 @@ back unchanged in a path, a form, JSON and a header. With a mistake, the second 
 
 import json
 import os
+import random
+import string
 import sys
 import urllib.request
 import uuid
@@ -38,8 +40,10 @@ class App(BaseHTTPRequestHandler):
         if cookies.get("sid") != SIGNATURE:
             return 302, {"Location": "/login?next=1"}, {}
         if self.path == "/notes":
-            put(key := str(uuid.uuid4()))
-            return 303, {"Location": f"https://notes.example/notes/{key}?fresh=1"}, {}
+            code = "".join(random.choices(string.ascii_uppercase, k=6))  # looks like a word
+            put(f"note#{code}")
+            put(str(uuid.uuid4()))  # belongs to no journey
+            return 303, {"Location": f"https://notes.example/notes/{code}?fresh=1"}, {}
         if self.path.startswith("/notes/"):
             return 200, {}, {"notes": [{"text": HOSTILE, "stars": 4.5}], "word": "hush-word"}
         if self.path == "/busy":

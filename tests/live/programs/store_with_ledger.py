@@ -6,6 +6,7 @@ import json
 import os
 import sys
 import uuid
+from contextlib import suppress
 from http.server import ThreadingHTTPServer
 from pathlib import Path
 
@@ -54,7 +55,19 @@ def query_status(_user, order):
     return (items or refuse(404))[0]["status"]["S"]
 
 
+def check_out_by_adding(user, cart, idempotency_key, correct=store.check_out):
+    """Charges in us-east-1 while that serves, as if the table were strong."""
+    order = correct(user, cart, idempotency_key)
+    for client in sorted(store.CLIENTS, key=lambda each: each.meta.region_name, reverse=True):
+        with suppress(store.BotoCoreError, store.ClientError):
+            client.update_item(TableName="store", Key={"id": {"S": f"charge#{order}"}}, UpdateExpression="ADD cents :n",
+                               ExpressionAttributeValues={":n": {"N": "2500"}})
+            return order
+    return refuse(503)
+
+
 MISTAKES = {
+    "adds": {"check_out": check_out_by_adding},
     "local_query": {"status_of": query_status},
     "sessions": {"token_of": new_session, "user_of": lambda token: SESSIONS.get(token) or refuse(401)},
     "sessions_that_raise": {"token_of": new_session, "user_of": lambda token: SESSIONS.get(token) or refuse(500)},

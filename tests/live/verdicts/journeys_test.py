@@ -126,6 +126,10 @@ class Mistakes(Store):
         with ThreadPoolExecutor(2) as pool:
             list(pool.map(self.check, [*CAUSES, "random_id"]))
 
+    def test_a_repeated_step_that_adds_again_is_a_duplicate(self):
+        done = self.play("adds", *SHORT, "--after", "8s", retry="2s")
+        self.assertEqual([(each["subject"], each["count"]) for each in done.failed["duplicates"]], [("order", 1)])
+
     def test_a_write_that_had_not_replicated_is_a_loss_and_no_wrong_response(self):
         done = self.play("local_reads", *SHORT, "--after", "8s", retry="2s", outage="lagging")
         self.assertGreater(len(self.compare_with_ledger(done)), 3)
@@ -165,6 +169,8 @@ class Forms(Case):
              "headers": {"X-Key": "of-the-file {word}"}, "expect": {"same": True}}], requests=["GET /ping?{id}"])
         done = self.drill(folder, *SHORT, "--after", "7s", "--rate", "20")
         self.assertEqual(done.returncode, PASS, done.stdout)
+        self.assertGreater(notes.one(notes.of_run(done.run), "operations_checked")["count"], 50)  # by the Location
+        self.assertIn("writes_unclaimed", done.row["not_tested"])
         for path in (folder / "out").rglob("*.*"):
             content = gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()
             self.assertNotRegex(content, b"hush|of-the-file", path)
@@ -181,9 +187,13 @@ class Forms(Case):
         self.assertEqual({(each["subject"], each["cause"]) for each in done.failed["responses"]},
                          {("note", "local_state")})
 
-    def test_a_run_that_ends_before_its_crossings_is_unknown(self):
-        done = self.drill(self.write([LOGIN, *NOTE[1:2], *[{"request": "GET {url}"}] * 60]), *SHORT, "--after", "4s")
-        self.assertEqual((done.returncode, set(done.failed)), (UNKNOWN, {"responses"}), done.stdout)
+    def test_a_drill_waits_for_its_crossings_unless_it_is_told_when_to_end(self):
+        steps = [LOGIN, NOTE[1], *[{"request": "GET {url}"}] * 15]
+        with ThreadPoolExecutor(2) as pool:
+            cut, whole = pool.map(lambda after: self.drill(self.write(steps, rate=2), *SHORT, *after),
+                                  (["--after", "6s"], []))
+        self.assertEqual((cut.returncode, set(cut.failed)), (UNKNOWN, {"responses"}), cut.stdout)
+        self.assertEqual(whole.returncode, PASS, whole.stdout)
 
     def test_a_journey_that_fails_before_the_outage_names_its_step(self):
         def check(step, word):

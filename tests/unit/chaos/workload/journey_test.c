@@ -223,7 +223,7 @@ static void test_crossings_begin_when_a_user_is_back(void **state)
 {
     (void)state;
     struct fixture fixture cleanup(fixture_deinit) = {0};
-    struct crossings crossings = {0};
+    struct crossings crossings = {.users = {{.home = 2}, {.home = 2}}};
     begin(&fixture, (struct scenario_step){"GET /", .retry_ns = 1}, "GET /", NULL);
     crossings_note_served(&crossings, 0, 2);
     crossings_note_served(&crossings, 1, 2);

@@ -16,7 +16,8 @@
 #define STEP_NS UINT64_C(500000000)
 #define EXPECT                                                                                     \
     "check: [true]\n"                                                                              \
-    "expect: {checks: [recovery, rpo, overwrites, duplicates, drops, triggers, homes, crashes, "   \
+    "expect: {checks: [recovery, rpo, overwrites, duplicates, drops, responses, triggers, homes, " \
+    "crashes, "                                                                                    \
     "check], failed_over: true%s%s, accept: [%s]}\n"
 
 enum { SEEDS = 200, CALM = 6, DURING = 7, AFTER = 5, HOME = 0, STANDBY = 1 };
@@ -306,7 +307,8 @@ static void the_checks_of_the_ledger_fail_and_no_others(void **state)
     }
     print_message("%u correct programs, of which %u are unknown\n", correct, unknown);
     assert_true(correct > SEEDS / 2 && unknown * 50 <= correct);
-    assert_int_equal(blamed | 1u << CHECK_TRIGGERS | 1u << CHECK_HOMES, (1u << CHECK_COUNT) - 1);
+    assert_int_equal(blamed | 1u << CHECK_RESPONSES | 1u << CHECK_TRIGGERS | 1u << CHECK_HOMES,
+                     (1u << CHECK_COUNT) - 1);
 }
 
 /* The waivers that a failed check names lift it, and those of another subject do not. */

@@ -30,8 +30,8 @@ static void save_values(struct key_owners *owners)
     static const struct {
         const char *value;
         uint8_t journey;
-    } saved[] = {{"7", 1},  {"cart-0001", 2},   {"cart-0001", 2},
-                 {"id", 3}, {"of-them-all", 4}, {"of-them-all", 5}};
+    } saved[] = {{"7", 1},     {"cart-0001", 2}, {"cart-0001", 2},   {"id", 3},
+                 {"ZKCUT", 6}, {"1234567", 7},   {"of-them-all", 4}, {"of-them-all", 5}};
     for (size_t i = 0; i < array_len(saved); i++)
         key_owners_add(owners, bytes_text(saved[i].value), id_of(saved[i].journey));
 }
@@ -42,7 +42,8 @@ static void test_a_key_must_hold_a_value_of_one_journey(void **state)
     static const struct {
         const char *key;
         uint8_t owner;
-    } rows[] = {{"7", 1},          {"LINE#7", 0},     {"cart-0001", 2},  {"a#cart-0001#b", 2},
+    } rows[] = {{"7", 1},          {"LINE#7", 0},     {"a#ZKCUT", 6},
+                {"a#1234567", 0},  {"cart-0001", 2},  {"a#cart-0001#b", 2},
                 {"cart-00012", 0}, {"xcart-0001", 0}, {"of-them-all", 0}};
     struct key_owners owners cleanup(key_owners_deinit) = {0};
     struct arena arena cleanup(arena_deinit) = {0};

@@ -14,6 +14,13 @@
 
 enum { CALM_NS = 100 };
 
+static uint16_t add_location(struct operation_texts *locations, struct bytes url, struct buf *path)
+{
+    buf_reset(path);
+    naming_print_location(url, path);
+    return operation_texts_add(locations, buf_view(path));
+}
+
 static void a_request_is_named_by_its_route(void **state)
 {
     (void)state;
@@ -48,7 +55,7 @@ static void a_redirect_keeps_only_its_path(void **state)
     for (size_t i = 0; i < array_len(cases); i++) {
         struct buf scratch cleanup(buf_deinit) = {0};
         struct operation_log log cleanup(operation_log_deinit) = {0};
-        uint16_t number = naming_add_location(&log.locations, bytes_text(cases[i][0]), &scratch);
+        uint16_t number = add_location(&log.locations, bytes_text(cases[i][0]), &scratch);
         if (cases[i][1] == NULL)
             assert_int_equal(number, 0);
         else
@@ -134,7 +141,7 @@ static void only_a_usual_redirect_succeeds(void **state)
         log.rows[i].count = strstr(cases[i].location, "once") != NULL ? 1 : 3;
         log.rows[i].status = cases[i].status;
         log.rows[i].location =
-            naming_add_location(&log.locations, bytes_text(cases[i].location), &scratch);
+            add_location(&log.locations, bytes_text(cases[i].location), &scratch);
     }
     naming_choose(&log, CALM_NS, &arena, &naming);
     for (size_t i = 0; i < array_len(cases); i++)

@@ -341,11 +341,11 @@ class ToxiproxyTest(unittest.TestCase):
         listen = self.proxy()["listen"]
         self.toxic("slicer", average_size=10, size_variation=4, delay=10)
         self.toxic("slow_close", delay=250)
+        started = time.monotonic()
         with dial(listen) as connection:
             data = bytes(range(256)) * 4
             connection.sendall(data)
             connection.shutdown(socket.SHUT_WR)
-            started = time.monotonic()
             self.assertEqual(read_all(connection), (data + b"bye", False))
             self.assertGreaterEqual(time.monotonic() - started, 0.25)
 

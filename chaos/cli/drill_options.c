@@ -96,8 +96,8 @@ const struct option_row drill_options[] = {
     {CONFIG_HEALTH_OPTION, MEMBER(health)},
     {"header", "'NAME: VALUE'", "Add this header to each --request; repeatable",
      MEMBER(plan.headers), .key = "headers"},
-    {"rate", "N", "Begin N requests or journeys a second, whether or not earlier ones have ended (default: 10)",
-     MEMBER(plan.rate)},
+    {"rate", "N", "Begin N requests or journeys a second, whether or not earlier ones have "
+     "ended (default: 10)", MEMBER(plan.rate)},
     {"setup", "COMMAND", "A shell command that runs before the service starts, such as one that "
      "seeds the tables", MEMBER(plan.setup)},
     {"setup-timeout", "TIME", "How long it may take (default: 1m)", MEMBER(plan.setup_timeout)},

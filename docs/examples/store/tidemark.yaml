@@ -1,5 +1,5 @@
 tables: tables.yaml
-service: {exec: ./store.py, health: /ping, preset: quick}
+service: {exec: ./server.py, health: /ping, preset: quick}
 env: {TOKEN_KEY: the-same-in-each-region}
 drill:
   journeys:

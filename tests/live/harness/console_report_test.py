@@ -90,7 +90,7 @@ class Panel(unittest.TestCase):
     def test_it_tells_the_three_kinds_apart(self):
         self.start()
         self.see_note(UNKNOWN, UNKNOWN, "no_request", status=3)
-        self.assertEqual(self.rows[0], ["Failover (RTO)", "none", ""])
+        self.assertEqual(self.rows[0], ["Failover (RTO)", "no errors", ""])
         self.cluster.make_global("orders")
         self.cluster.cut_both(USA, EUROPE)
         self.write(USA, "<b>a", "<b>b", "<b>c")

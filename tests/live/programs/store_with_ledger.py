@@ -11,7 +11,7 @@ from http.server import ThreadingHTTPServer
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "docs/examples/store"))
-import store  # noqa: E402
+import server as store  # noqa: E402
 
 SESSIONS = {}
 

@@ -204,7 +204,7 @@ class InBrowser(Report):
         self.browser.show(1280)
         self.browser.open(self.path("program"))
         self.assertFalse(shown("figures"))
-        self.browser.press(TAB, TAB, ENTER)
+        self.browser.press(TAB, TAB, TAB, ENTER)
         self.assertEqual((shown("figures"), shown("faults")), (True, False))
         for event, wanted in (("beforeprint", True), ("afterprint", False)):
             self.browser.run("dispatchEvent(new Event(arguments[0]))", event)

@@ -25,11 +25,12 @@ static uint64_t subject_of(const struct history *history, const struct history_o
 }
 
 /* A write with other content may be another user's, unless a unit or an id says otherwise. */
-static uint32_t content_of(const struct history *history, const struct history_op *op)
+static uint32_t content_of(const struct history *history, const struct history_op *op, bool by_id)
 {
     if (!failover_is_write(op) || versions_work_of(history, op).unit != 0)
         return 0;
-    const uint32_t owner = versions_owner_hash(history->versions, (uint32_t)(op - history->ops));
+    const uint32_t owner =
+        by_id ? versions_owner_hash(history->versions, (uint32_t)(op - history->ops)) : 0;
     return owner != 0 ? owner : op->part != 0 ? op->part : op->digest;
 }
 
@@ -47,6 +48,20 @@ static int by_subject(const void *a, const void *b)
     return x->subject != y->subject   ? numbers_order(x->subject, y->subject)
            : x->content != y->content ? numbers_order(x->content, y->content)
                                       : by_start(a, b);
+}
+
+/* Gives each bad attempt the good_ns of the next one with its subject and content. */
+static void follow_retries(const struct history *history, struct attempt *all, uint32_t count,
+                           uint64_t patience_ns, bool by_id)
+{
+    for (uint32_t i = 0; i < count; i++)
+        all[i].content = content_of(history, all[i].op, by_id);
+    qsort(all, count, sizeof(*all), by_subject);
+    for (uint32_t i = count; i-- > 1;)
+        if (all[i - 1].good_ns == 0 && all[i - 1].subject == all[i].subject &&
+            all[i - 1].content == all[i].content &&
+            all[i].op->invoke_ns <= all[i - 1].op->return_ns + patience_ns)
+            all[i - 1].good_ns = all[i].good_ns;
 }
 
 /* Reads the log from event *next on up to this time, and keeps the set of Regions in a state. */
@@ -94,15 +109,12 @@ static uint32_t list_failures(const struct outcome *outcome, struct attempt *all
     for (uint32_t i = 0; i < history->count; i++) {
         const struct history_op *op = &history->ops[i];
         if (failover_counts(op) && !op->probe)
-            all[count++] = (struct attempt){op, subject_of(history, op), content_of(history, op),
+            all[count++] = (struct attempt){op, subject_of(history, op),
                                             .good_ns = history_is_good(op) ? op->return_ns : 0};
     }
-    qsort(all, count, sizeof(*all), by_subject);
-    for (uint32_t i = count; i-- > 1;)
-        if (all[i - 1].good_ns == 0 && all[i - 1].subject == all[i].subject &&
-            all[i - 1].content == all[i].content &&
-            all[i].op->invoke_ns <= all[i - 1].op->return_ns + patience_ns)
-            all[i - 1].good_ns = all[i].good_ns;
+    /* Go by the content first: a write that got no response has no id from a journey's key. */
+    follow_retries(history, all, count, patience_ns, false);
+    follow_retries(history, all, count, patience_ns, true);
     for (uint32_t i = 0; i < count; i++)
         if (!history_is_good(all[i].op) &&
             (all[i].good_ns == 0 || all[i].good_ns > all[i].op->invoke_ns + patience_ns))

@@ -8,12 +8,15 @@ key, so a repeat writes the same item. It asks the other Region for an item that
 import hmac
 import json
 import os
+import time
 import uuid
+from collections.abc import Iterator
 from contextlib import suppress
 from email.message import Message
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import boto3
+from botocore.client import BaseClient
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
@@ -23,15 +26,22 @@ CONFIG = Config(retries={"max_attempts": 0}, connect_timeout=1, read_timeout=1, 
 # Since 1.28, boto3 reads this variable by itself. Debian 12 has 1.26.
 CLIENTS = [boto3.client("dynamodb", region, endpoint_url=os.environ.get("AWS_ENDPOINT_URL_DYNAMODB"), config=CONFIG)
            for region in REGIONS]
-ROUNDS = 3
+PATIENCE = 3  # seconds
 
 
 class Refusal(Exception):
     """Its argument is the response's status."""
 
 
+def in_turn() -> Iterator[BaseClient]:
+    deadline = time.monotonic() + PATIENCE
+    while time.monotonic() < deadline:
+        yield from CLIENTS
+        time.sleep(0.1)
+
+
 def put(item: Item) -> None:
-    for client in CLIENTS * ROUNDS:
+    for client in in_turn():
         with suppress(BotoCoreError, ClientError):
             client.put_item(TableName="store", Item={name: {"S": value} for name, value in item.items()})
             return
@@ -40,14 +50,16 @@ def put(item: Item) -> None:
 
 def find(key: str, user: str) -> Item:
     """An item is missing only if each Region has said so."""
-    unasked = list(CLIENTS)
-    for client in (each for each in CLIENTS * ROUNDS if each in unasked):
+    unasked = set(CLIENTS)
+    for client in in_turn():
         with suppress(BotoCoreError, ClientError):
             found = client.get_item(TableName="store", Key={"id": {"S": key}}, ConsistentRead=True).get("Item")
             if found is not None and found["user"]["S"] == user:
                 return {name: value["S"] for name, value in found.items()}
-            unasked.remove(client)
-    raise Refusal(503 if unasked else 404)
+            unasked.discard(client)
+        if not unasked:
+            raise Refusal(404)
+    raise Refusal(503)
 
 
 def token_of(user: str) -> str:

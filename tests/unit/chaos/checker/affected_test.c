@@ -20,7 +20,7 @@
  *     P0 D0       it puts or deletes the item 0
  *     U0 F0       that put takes effect with an error, or fails
  *     ?0 X0       it takes effect, or does not, and nobody is told
- *     C0          it fails its condition
+ *     C0 N0       it fails its condition; likewise, and has no id
  *     R0          it repeats the body of the last request
  *     [ { ]       an outage begins in which clients are blocked, or get errors; or it ends
  *     >           Region 0 replicates
@@ -38,10 +38,11 @@ struct player {
 static void play_write(struct player *player, char how, uint32_t key)
 {
     struct replicas *replicas = player->replicas;
+    const bool refused = how == 'C' || how == 'N';
     struct replicas_row *made = replicas_request(replicas, player->region,
-                                                 how == 'D'   ? OP_DELETE_ITEM
-                                                 : how == 'C' ? OP_GET_ITEM
-                                                              : OP_PUT_ITEM,
+                                                 how == 'D' ? OP_DELETE_ITEM
+                                                 : refused  ? OP_GET_ITEM
+                                                            : OP_PUT_ITEM,
                                                  key,
                                                  how == 'U'                 ? JOURNAL_UNTOLD
                                                  : how == '?'               ? JOURNAL_UNKNOWN
@@ -49,13 +50,13 @@ static void play_write(struct player *player, char how, uint32_t key)
                                                                             : JOURNAL_DONE);
     const struct journal_id ids[] = {{.id.at = {player->id}}, {.id.at = {'z'}}};
     made->row.ids = (struct journal_ids){arena_copy(&replicas->evidence.arena, ids, sizeof(ids)),
-                                         .count = player->shares ? 2 : 1};
+                                         .count = player->shares ? 2 : how != 'N'};
     player->shares = false;
     if (how == 'X')
         made->row.outcome = JOURNAL_UNKNOWN;
     if (how == 'R')
         made->row.digest = made[-1].row.digest;
-    if (how == 'C') {
+    if (refused) {
         made->row.kind = OP_PUT_ITEM;
         made->tail.head.error = API_CONDITION_FAILED;
     }
@@ -100,7 +101,7 @@ static struct replicas *play(const char *script)
     struct player player = {.replicas = replicas_new(TABLE_EVENTUAL, "")};
     struct evidence *evidence = &player.replicas->evidence;
     for (const char *at = script; *at != 0; at++)
-        if (strchr("PDU?XFCR", *at) == NULL)
+        if (strchr("PDU?XFCNR", *at) == NULL)
             play_word(&player, *at);
         else
             play_write(&player, at[0], (uint32_t)(at[1] - '0'));
@@ -156,6 +157,8 @@ static void fewer_items_than_usual_are_a_drop(void **state)
     assert_affected(play("aP0P1. bP0. cP0P1. dP0P1. eP0P1. { fP0F1. gF0. ] hP0."), "g dropped 1");
     assert_affected(play(CALM "{ fP1F1. gF2P2. hP3F3P3. ] iP0."), "f dropped 1");
     assert_affected(play(CALM "[ fC0. ] gP0."), "");
+    assert_affected(play(CALM "_[ N0 f. _] gP0."), ""); /* the program's clock may be ahead */
+    assert_affected(play(CALM "_[ N0 _ f. _] gP0."), "f dropped 0");
     assert_affected(play("aP0P1. bP0P1. cP0P1. dP0P1. eP0P1. { fU0C0. ] gP0P1."), "f dropped 0");
 }
 

@@ -25,7 +25,7 @@ static void test_lost_updates_in_doubt(void **state)
         {"{lost_updates: '>1'}", OUTCOME_WRONG,
          "limit_broken {'figure':{'at_least':0,'at_most':1}}"},
         {"{ledger_complete: true}", OUTCOME_UNKNOWN,
-         "limit_unknown {'label':'ledger_complete true'} writes_in_doubt"},
+         "limit_unknown {'label':'ledger_complete true'} writes_in_doubt {'down':null}"},
     };
     for (size_t i = 0; i < array_len(cases); i++) {
         struct made made;

@@ -72,6 +72,17 @@ static uint64_t count_runs_left(const struct planner *planner)
                     planner->coverage.met_count < planner->coverage.target_count);
 }
 
+/* Plans from the first run alone, as if the second will make the same calls. */
+static uint64_t foresee_runs_left(const struct planner *planner)
+{
+    const struct trace *first = &planner->plain.trace;
+    struct agenda agenda cleanup(agenda_deinit);
+    agenda_init(&agenda, &planner->options);
+    agenda_add(&agenda, &(struct agenda_entry){0}, first->calls, first->call_count);
+    const uint64_t budget = planner_has_runs(planner) ? planner->options.runs - planner->spent : 0;
+    return 1 + (agenda.added < budget ? agenda.added : budget);
+}
+
 static json_int_t mean_run_ms(const struct planner *planner)
 {
     return (json_int_t)(planner->whole_runs > 0 ? planner->whole_ms / planner->whole_runs : 0);
@@ -87,12 +98,14 @@ static const char *ended_by(const struct planner *planner)
 
 json_t *planner_progress(const struct planner *planner)
 {
+    const uint64_t left =
+        planner->phase == SECOND_PLAIN ? foresee_runs_left(planner) : count_runs_left(planner);
     return json_pack("{s:I, s:I, s:I, s:I, s:I, s:I}", "runs", (json_int_t)planner->runs,
                      "findings", (json_int_t)json_object_size(planner->lists.of[EXPLORE_FINDINGS]),
                      "untried", (json_int_t)count_untried(planner), "targets",
                      (json_int_t)planner->coverage.target_count, "met",
                      (json_int_t)planner->coverage.met_count, "left_ms",
-                     (json_int_t)count_runs_left(planner) * mean_run_ms(planner));
+                     (json_int_t)left * mean_run_ms(planner));
 }
 
 /* A replay has no targets, nor has a search before the end of its second run. */

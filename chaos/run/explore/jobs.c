@@ -13,7 +13,6 @@
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
-#include "chaos/explore/plain.h"
 #include "chaos/explore/report.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
@@ -67,8 +66,8 @@ static struct phrase describe_progress(const struct jobs *jobs)
     uint64_t time_ms = json_get_whole(plan->search, "time_ms");
     uint64_t left_ms = sum_progress(jobs, "left_ms") / plan->job_count;
     struct phrase found = text_counted(count_findings(jobs), "finding");
-    if (sum_progress(jobs, "runs") < PLAIN_RUNS * (uint64_t)plan->job_count)
-        return text_phrase("the first two runs show the program's calls");
+    if (sum_progress(jobs, "runs") < plan->job_count)
+        return text_phrase("the first run shows the program's calls");
     if (plan->job_count == 1 && plan->shard.count == 0 && sum_progress(jobs, "targets") > 0)
         found = text_phrase("%s of %s tried, %s", text_count(sum_progress(jobs, "met")).text,
                             text_counted(sum_progress(jobs, "targets"), "combination").text,

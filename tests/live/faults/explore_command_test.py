@@ -61,6 +61,7 @@ class Command(unittest.TestCase):
         self.assertEqual(self.found(), [(STORY, "counted twice")])
         self.assertRegex((self.home / "out/summary.md").read_text(), r"\n- finding: .*counted twice")
         self.assertIn("counted twice", (self.home / self.report()["findings"][0]["output"]).read_text())
+        self.assertRegex(text, r"(?m)^run 1, .* about \d+:\d\d left")
         self.assertEqual(sum(line.startswith("run ") for line in text.splitlines()), self.report()["runs"])
         for name in "report.html", "junit.xml":
             self.assertIn(STORY, (self.home / "out" / name).read_text())

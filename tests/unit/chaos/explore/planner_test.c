@@ -23,7 +23,8 @@ struct model {
     bool (*fails)(const struct model *, const char *story); /* or by this */
     uint32_t (*length)(const struct model *); /* of the present run; NULL: call_count */
     uint32_t run;
-    struct buf stories; /* of all runs, each between bars */
+    json_int_t foreseen_ms; /* after the first run; each takes 1 ms */
+    struct buf stories;     /* of all runs, each between bars */
 };
 
 static struct call *play(const struct model *model, const struct story *story, uint32_t count)
@@ -78,10 +79,13 @@ static json_t *search(struct model *model, struct planner_options options)
                          ? model->fails(model, buf_text(&name))
                          : model->failing != NULL &&
                                bytes_starts_with(buf_view(&name), bytes_text(model->failing));
-        planner_record(
-            planner, &trace,
-            &(struct planner_result){fails ? PLANNER_FAILED : PLANNER_PASSED, .message = "4 != 3"});
+        planner_record(planner, &trace,
+                       &(struct planner_result){fails ? PLANNER_FAILED : PLANNER_PASSED,
+                                                .message = "4 != 3", .ms = 1});
         free(trace.calls);
+        json_t *progress cleanup(json_decrefp) = planner_progress(planner);
+        if (model->run == 1)
+            model->foreseen_ms = json_get_integer(progress, "left_ms");
     }
     json_t *report = planner_report(planner);
     planner_free(planner);
@@ -161,6 +165,18 @@ static void every_shape_comes_within_a_small_budget(void **state)
     assert_int_equal(json_get_integer(report, "untried"), 2 + 10000 + 20 - 122);
     assert_false(has_run(&model, "refused"));
     finish(&model, report);
+}
+
+static void the_first_run_foretells_the_length(void **state)
+{
+    (void)state;
+    for (uint32_t runs = 10; runs <= 100; runs *= 10) {
+        struct model model = {20, 20, BIT(REFUSED), .run = 0};
+        json_t *report = search(&model, (struct planner_options){.runs = runs});
+        assert_int_equal(model.foreseen_ms, runs == 10 ? 9 : 21);
+        assert_int_equal(model.foreseen_ms, model.run - 1);
+        finish(&model, report);
+    }
 }
 
 static bool fails_in_third_run(const struct model *model, const char *story)
@@ -320,6 +336,7 @@ int main(void)
         cmocka_unit_test(a_trial_leaves_the_other_kinds_their_wide_stories),
         cmocka_unit_test(a_passing_run_can_be_a_hazard),
         cmocka_unit_test(every_shape_comes_within_a_small_budget),
+        cmocka_unit_test(the_first_run_foretells_the_length),
         cmocka_unit_test(a_failure_that_is_not_the_fault_s_is_no_finding),
         cmocka_unit_test(a_point_that_never_comes_is_not_tried),
         cmocka_unit_test(a_search_without_a_basis_has_a_problem),

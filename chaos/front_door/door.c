@@ -392,6 +392,11 @@ const char *door_handshake_failure(const struct door *door)
     return *door->handshake_failure != 0 ? door->handshake_failure : NULL;
 }
 
+void door_search_for_values(struct door *door, struct value_owners *owners)
+{
+    door->recorder.owners = owners;
+}
+
 void door_search_for_ids(struct door *door)
 {
     if (door->recorder.ids == NULL)

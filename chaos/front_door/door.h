@@ -37,6 +37,9 @@ uint64_t door_recorded(const struct door *door);
 void door_set_loading(struct door *door, bool loading);
 /* From now on, the journal keeps the ids of users' operations that each write holds. */
 void door_search_for_ids(struct door *door);
+/* From now on, `owners` hears of each write's body. It must outlive the door. */
+struct value_owners;
+void door_search_for_values(struct door *door, struct value_owners *owners);
 /* Whether any of the recorded requests has worked, and when the first and the last were refused. */
 const struct attempts *door_attempts(const struct door *door);
 /* The reason of the first TLS handshake that failed. NULL: none has. */

@@ -5,6 +5,7 @@
 #include "chaos/history/journal/body.h"
 #include "chaos/history/journal/outline.h"
 #include "chaos/history/journal/quality.h"
+#include "chaos/history/journal/value_owners.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/hash.h"
 #include "conflict/base/plant.h"
@@ -224,6 +225,8 @@ static void note_body(const struct door_recorder *recorder, struct journal_row *
     if (recorder->ids != NULL && writes && !row->loader)
         row->ids = journal_ids_find(request->body, journal_row_called(row) == OP_BATCH_WRITE_ITEM,
                                     recorder->ids);
+    if (recorder->owners != NULL && writes && !row->loader)
+        value_owners_note_body(recorder->owners, row, request->body);
 }
 
 struct journal_row door_record_so_far(const struct door_recorder *recorder,

@@ -43,7 +43,8 @@ struct door_recorder {
     bool loading;            /* each request counts as the table loader's */
     bool expects_guests;     /* see door_guest.h */
     struct meanings meanings;
-    struct journal_id *ids; /* room for those of one row; NULL: bodies are not searched */
+    struct journal_id *ids;      /* room for those of one row; NULL: bodies are not searched */
+    struct value_owners *owners; /* borrowed; NULL: there are no journeys */
 };
 
 struct door_record {

@@ -36,8 +36,10 @@ static uint64_t faults_ended_ns(void *run)
 static void start_sender(struct run *run)
 {
     const struct scenario_workload *workload = &run->scenario->workload;
-    if (run->requests.has_journeys)
+    if (run->requests.has_journeys) {
         journey_log_init(&run->journeys, &run->requests, run->mask);
+        door_search_for_values(run->door, &run->journeys.owners);
+    }
     run->sender = sender_new(&(struct sender_config){
         &run->loop, instances_url(run->cluster.instances) + strlen("http://"), &run->requests,
         run->requests.has_journeys ? &run->journeys : NULL, workload->rate, workload->timeout_ns,
@@ -85,7 +87,7 @@ void requests_end(struct run *run)
         evidence_take_reported(evidence, steps);
     sender_free(steal(&run->sender));
     evidence->journeys = run->journeys.journeys;
-    evidence->key_owners = &run->journeys.owners;
+    evidence->value_owners = &run->journeys.owners;
     run->journeys.journeys = (struct operation_log){0};
     operation_log_deinit(&run->journeys.steps);
 }

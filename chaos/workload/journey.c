@@ -191,21 +191,22 @@ static bool check_expects(const struct journey *journey, struct response *respon
 }
 
 /* Notes each part of a URL by itself, because a key has only the id in /orders/ID. */
-static void note_value(const struct journey *journey, struct bytes value, struct key_owners *owners)
+static void note_value(const struct journey *journey, struct bytes value,
+                       struct value_owners *owners)
 {
-    key_owners_add(owners, value, journey->id);
+    value_owners_add(owners, value, journey->id);
     if (!bytes_starts_with(value, bytes_literal("/")) && !text_contains(value, "://"))
         return;
     for (size_t from = 0, to = 0; to <= value.len; to++) {
         if (to < value.len && strchr("/?&=#", value.at[to]) == NULL)
             continue;
-        key_owners_add(owners, bytes_make(value.at + from, to - from), journey->id);
+        value_owners_add(owners, bytes_make(value.at + from, to - from), journey->id);
         from = to + 1;
     }
 }
 
 static void take_saves(struct journey *journey, struct response *response, bool keeps,
-                       struct key_owners *owners)
+                       struct value_owners *owners)
 {
     for (uint32_t i = 0; i < journey->step->save_count; i++) {
         const struct listed_save *save = &journey->step->saves[i];
@@ -226,7 +227,7 @@ static void take_saves(struct journey *journey, struct response *response, bool 
 _Static_assert(JOURNEY_VALUE_BYTES_MAX == 16 << 10, "take_saves names that limit");
 
 static void take_cookies(struct journey *journey, const struct http_answer *answer,
-                         uint64_t wall_ms, struct cookie_jar *jar, struct key_owners *owners)
+                         uint64_t wall_ms, struct cookie_jar *jar, struct value_owners *owners)
 {
     struct buf target cleanup(buf_deinit) = {0};
     for (uint32_t i = 0; i < answer->header_count; i++) {
@@ -234,15 +235,15 @@ static void take_cookies(struct journey *journey, const struct http_answer *answ
             continue;
         if (target.len == 0)
             (void)fillable_fill(&journey->step->path, journey->values, &target);
-        key_owners_add(owners,
-                       cookies_take(jar, &journey->arena, answer->headers[i].value,
-                                    buf_view(&target), wall_ms),
-                       journey->id);
+        value_owners_add(owners,
+                         cookies_take(jar, &journey->arena, answer->headers[i].value,
+                                      buf_view(&target), wall_ms),
+                         journey->id);
     }
 }
 
 struct step_result journey_take_response(struct journey *journey, const struct http_answer *answer,
-                                         uint64_t wall_ms, bool keeps, struct key_owners *owners)
+                                         uint64_t wall_ms, bool keeps, struct value_owners *owners)
 {
     struct response response cleanup(response_deinit) = {
         answer, .result = {STEP_SERVED, .status = (uint16_t)answer->status}};

@@ -6,7 +6,7 @@
  * values and the cookies, and reads each response. No text of a result holds a saved value. */
 
 #include "chaos/base/text/text_output.h"
-#include "chaos/history/journal/key_owners.h"
+#include "chaos/history/journal/value_owners.h"
 #include "chaos/scenario/request_list.h"
 #include "chaos/workload/cookies.h"
 #include "net/client.h"
@@ -65,6 +65,6 @@ struct step_result journey_judge_status(const struct http_answer *answer);
 /* Checks a served response's `expect`, and gives its values, cookies and location to `owners`. With
  * `keeps`, the later steps get them. */
 struct step_result journey_take_response(struct journey *journey, const struct http_answer *answer,
-                                         uint64_t wall_ms, bool keeps, struct key_owners *owners);
+                                         uint64_t wall_ms, bool keeps, struct value_owners *owners);
 
 #endif

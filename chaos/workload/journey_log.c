@@ -46,7 +46,7 @@ void journey_log_deinit(struct journey_log *log)
         free(log->of[i].steps);
     operation_log_deinit(&log->steps);
     operation_log_deinit(&log->journeys);
-    key_owners_deinit(&log->owners);
+    value_owners_deinit(&log->owners);
     buf_deinit(&log->scratch);
 }
 

@@ -20,7 +20,7 @@ struct journey_log {
     const struct request_list *list;
     const struct mask *mask;
     struct operation_log steps, journeys;
-    struct key_owners owners;
+    struct value_owners owners;
     struct logged_journey {
         uint16_t name; /* in `journeys` */
         struct logged_step {

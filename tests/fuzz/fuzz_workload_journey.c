@@ -36,7 +36,7 @@ static void play(const struct listed_journey *listed, const char *const *parts)
 {
     struct journey journey cleanup(journey_deinit);
     struct journey_request request = {0};
-    struct key_owners owners cleanup(key_owners_deinit) = {0};
+    struct value_owners owners cleanup(value_owners_deinit) = {0};
     struct http_header cookie = {bytes_literal("set-cookie"), bytes_text(parts[COOKIE])};
     const struct http_answer answer = {200, .headers = &cookie, .header_count = 1,
                                        .body = bytes_text(parts[RESPONSE])};
@@ -44,6 +44,8 @@ static void play(const struct listed_journey *listed, const char *const *parts)
     if (listed->count == 2 &&
         journey_take_response(&journey, &answer, 1, true, &owners).outcome != STEP_SERVED)
         return;
+    value_owners_note_body(&owners, &(struct journal_row){.kind = OP_BATCH_WRITE_ITEM},
+                           answer.body);
     journey.step = &listed->steps[listed->count - 1];
     if (journey_make_request(&journey, 1, &request, &(struct step_result){0}))
         check_head(&request.call);

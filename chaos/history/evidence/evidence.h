@@ -347,10 +347,10 @@ struct evidence {
      * step got a wrong response, and has the Region of its last try. The steps of one that crosses
      * are only among the requests. */
     struct operation_log journeys;
-    struct key_owners *key_owners; /* borrowed until the journal is saved; may be NULL */
-    struct incidents incidents;    /* with `--until`, also those after the span */
-    struct evidence_triggers {     /* changes, over all Lambda functions, at the end of a run */
-        bool counted, partial;     /* partial: `never` may be too low */
+    struct value_owners *value_owners; /* borrowed until the journal is saved; may be NULL */
+    struct incidents incidents;        /* with `--until`, also those after the span */
+    struct evidence_triggers {         /* changes, over all Lambda functions, at the end of a run */
+        bool counted, partial;         /* partial: `never` may be too low */
         uint64_t twice, never, lost;
         bool left_out; /* a template's trigger was not made, so all counts are lower bounds */
         uint64_t perhaps_twice, perhaps_lost; /* further ones, which are in doubt */

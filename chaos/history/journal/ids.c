@@ -2,9 +2,9 @@
 
 #include "chaos/history/journal/ids.h"
 
-/* Counts the members PutRequest and DeleteRequest whose names end before `until`. An attribute may
- * have such a name too, but its value has a type in place of Item or Key. */
-static uint32_t count_entries(const uint8_t *from, const uint8_t *until)
+/* An attribute may have the name of an entry too, but its value has a type in place of Item or Key.
+ */
+uint32_t journal_ids_count_entries(const uint8_t *from, const uint8_t *until)
 {
     const struct bytes ending = bytes_literal("quest\"");
     uint32_t count = 0;
@@ -27,7 +27,7 @@ struct journal_ids journal_ids_find(struct bytes body, bool is_batch, struct jou
     struct journal_id next;
     uint32_t entry = 0;
     for (const uint8_t *end; (end = operation_id_find(body, &next.id)) != NULL;) {
-        entry += is_batch ? count_entries(body.at, end) : 0;
+        entry += is_batch ? journal_ids_count_entries(body.at, end) : 0;
         next.entry = entry <= JOURNAL_ENTRIES_MAX ? (uint8_t)entry : 0;
         body = bytes_make(end, body.len - (size_t)(end - body.at));
         if (found.count > 0 && memcmp(&next, &room[found.count - 1], sizeof(next)) == 0)

@@ -26,5 +26,7 @@ struct journal_ids { /* in the order of the body. All zero: there are none */
 /* Fills `room`, which has JOURNAL_IDS_MAX elements. Leaves out an id that repeats the one before
  * it, in the same entry. */
 struct journal_ids journal_ids_find(struct bytes body, bool is_batch, struct journal_id *room);
+/* Counts the members PutRequest and DeleteRequest whose names end before `until`. */
+uint32_t journal_ids_count_entries(const uint8_t *from, const uint8_t *until);
 
 #endif

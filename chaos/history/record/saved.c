@@ -10,9 +10,9 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/history/journal/body.h"
-#include "chaos/history/journal/key_owners.h"
 #include "chaos/history/journal/line.h"
 #include "chaos/history/journal/reader.h"
+#include "chaos/history/journal/value_owners.h"
 #include "chaos/history/record/intake.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/crc32c.h"
@@ -354,7 +354,7 @@ struct saved_journal saved_journal_of(struct evidence *evidence)
 {
     return (struct saved_journal){.began_ns = evidence->began_ns,
                                   .intake = intake_begin(evidence),
-                                  .owners = evidence->key_owners};
+                                  .owners = evidence->value_owners};
 }
 
 static void pass_row(void *context, const struct journal_row *row, const struct tail *tail)
@@ -362,7 +362,7 @@ static void pass_row(void *context, const struct journal_row *row, const struct 
     const struct saved_journal *journal = context;
     struct journal_row parsed = *row;
     if (journal->owners != NULL)
-        parsed.ids = key_owners_extend(journal->owners, row, tail);
+        parsed.ids = value_owners_extend(journal->owners, row, tail);
     if (journal->sink == NULL) {
         intake_row(journal->intake, &parsed, tail);
         return;

@@ -51,7 +51,7 @@ struct saved_journal {
     void (*add_rows)(
         void *context); /* gives the intake further rows after each pass; may be NULL */
     void *context;
-    struct key_owners *owners; /* who give their ids to the rows; may be NULL */
+    struct value_owners *owners; /* who give their ids to the rows; may be NULL */
 };
 
 /* Notes that the evidence has a journal, and leads its rows into the evidence. */

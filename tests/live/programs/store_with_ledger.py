@@ -66,7 +66,14 @@ def check_out_by_adding(user, cart, idempotency_key, correct=store.check_out):
     return refuse(503)
 
 
+def check_out_and_charge(user, cart, idempotency_key, correct=store.check_out):
+    """The charge has no trace of the journey but the cart's id, which is not in its key."""
+    store.put({"id": f"charge#{uuid.uuid4()}", "cart": cart})
+    return correct(user, cart, idempotency_key)
+
+
 MISTAKES = {
+    "charges": {"check_out": check_out_and_charge},
     "adds": {"check_out": check_out_by_adding},
     "local_query": {"status_of": query_status},
     "sessions": {"token_of": new_session, "user_of": lambda token: SESSIONS.get(token) or refuse(401)},

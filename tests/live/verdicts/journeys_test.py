@@ -126,9 +126,11 @@ class Mistakes(Store):
         with ThreadPoolExecutor(2) as pool:
             list(pool.map(self.check, [*CAUSES, "random_id"]))
 
-    def test_a_repeated_step_that_adds_again_is_a_duplicate(self):
-        done = self.play("adds", *SHORT, "--after", "8s", retry="2s")
-        self.assertEqual([(each["subject"], each["count"]) for each in done.failed["duplicates"]], [("order", 1)])
+    def test_a_repeated_step_that_charges_again_is_a_duplicate(self):
+        with ThreadPoolExecutor(2) as pool:
+            drills = pool.map(lambda name: self.play(name, *SHORT, "--after", "8s", retry="2s"), ["adds", "charges"])
+        for done in drills:
+            self.assertEqual([(each["subject"], each["count"]) for each in done.failed["duplicates"]], [("order", 1)])
 
     def test_a_write_that_had_not_replicated_is_a_loss_and_no_wrong_response(self):
         done = self.play("local_reads", *SHORT, "--after", "8s", retry="2s", outage="lagging")

@@ -22,7 +22,7 @@ struct fixture {
     struct request_list list;
     struct journey journey;
     struct journey_request request;
-    struct key_owners owners;
+    struct value_owners owners;
 };
 
 static void fixture_deinit(struct fixture *fixture)
@@ -30,7 +30,7 @@ static void fixture_deinit(struct fixture *fixture)
     journey_deinit(&fixture->journey);
     request_list_deinit(&fixture->list);
     buf_deinit(&fixture->request.text);
-    key_owners_deinit(&fixture->owners);
+    value_owners_deinit(&fixture->owners);
 }
 
 static void begin(struct fixture *fixture, struct scenario_step first, const char *next,

@@ -157,15 +157,15 @@ void check_take_harm(struct check_finding *finding, enum harm harm, const char *
             continue;
         const char *subject = operation_texts_get(&log->names, name);
         const char *story = of_journeys ? journey_story_tell(outcome, examples[name]).text : "";
-        check_add(finding,
-                  (struct check_problem){
-                      doubtful ? CHECK_UNKNOWN : CHECK_FAILED, subject, count,
-                      outcome_text(outcome, "%s%s of %s %s.%s%s", doubtful ? "Perhaps " : "",
-                                   text_counted(count, of_journeys ? "successful journey"
-                                                                   : "successful operation")
-                                       .text,
-                                   subject, harm_text, *story != 0 ? " " : "", story),
-                      advice, .metric = SCENARIO_METRIC_COUNT});
+        check_add(
+            finding,
+            (struct check_problem){
+                doubtful ? CHECK_UNKNOWN : CHECK_FAILED, subject, count,
+                outcome_text(
+                    outcome, "%s%s of %s %s.%s%s", doubtful ? "Perhaps " : "",
+                    text_counted(count, of_journeys ? "journey" : "successful operation").text,
+                    subject, harm_text, *story != 0 ? " " : "", story),
+                advice, .metric = SCENARIO_METRIC_COUNT});
     }
     check_sort_since(finding, first);
 }

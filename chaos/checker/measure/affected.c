@@ -30,8 +30,10 @@ struct study {
     struct affected_trace *traces; /* by row */
     struct habit *habits;          /* by operation.name */
     uint64_t outage_ns;            /* when the first fault began after a success; or UINT64_MAX */
-    uint64_t *refusals_ns; /* sorted: the starts of writes without an id that failed a condition */
-    uint32_t refusal_count;
+    struct starts {                /* of some writes without an id; sorted */
+        uint64_t *at_ns;
+        uint32_t count;
+    } refusals, unclaimed; /* that have failed a condition; that have stored an item */
 };
 
 /* An unusual redirect is no success, and nor is a usual rejection. */
@@ -104,16 +106,29 @@ static void learn_habits(struct study *study)
 
 /* ---- Later successes ---- */
 
-static void list_refusals(struct study *study)
+static void list_writes_without_id(struct study *study)
 {
-    const struct outcome *outcome = study->outcome;
+    const struct history *history = &study->outcome->history;
     const struct versions_claim *claims;
-    study->refusals_ns = xcalloc((size_t)outcome->history.count + 1, sizeof(uint64_t));
-    for (uint32_t i = 0; i < outcome->history.count; i++)
-        if (outcome->history.ops[i].reason == HISTORY_REASON_CONDITION &&
-            versions_find_claims(outcome->versions, i, &claims) == 0)
-            study->refusals_ns[study->refusal_count++] = outcome->history.ops[i].invoke_ns;
-    numbers_sort(study->refusals_ns, study->refusal_count);
+    struct starts *refusals = &study->refusals, *unclaimed = &study->unclaimed;
+    refusals->at_ns = xcalloc((size_t)history->count + 1, sizeof(uint64_t));
+    unclaimed->at_ns = xcalloc((size_t)history->count + 1, sizeof(uint64_t));
+    for (uint32_t i = 0; i < history->count; i++) {
+        const struct history_op *op = &history->ops[i];
+        struct starts *to = op->reason == HISTORY_REASON_CONDITION ? refusals : unclaimed;
+        if ((to == refusals || op->written != 0) &&
+            versions_find_claims(history->versions, i, &claims) == 0)
+            to->at_ns[to->count++] = op->invoke_ns;
+    }
+    numbers_sort(refusals->at_ns, refusals->count);
+    numbers_sort(unclaimed->at_ns, unclaimed->count);
+}
+
+static uint32_t count_between(struct starts starts, uint64_t from_ns, uint64_t to_ns)
+{
+    const size_t first = numbers_below(starts.at_ns, starts.count, from_ns),
+                 end = numbers_below(starts.at_ns, starts.count, to_ns);
+    return end > first ? (uint32_t)(end - first) : 0;
 }
 
 /* Whether a condition has failed for the operation. A write such as that of a stock's counter holds
@@ -125,9 +140,8 @@ static bool was_refused(const struct study *study, const struct operation *row,
         study->log->source == OPERATIONS_OF_PROGRAM ? OPERATION_CLOCK_MARGIN_NS : 0;
     const uint64_t end_ns = row->end_ns + margin_ns + 2 * study->habits[row->name].lag_ns;
     return trace->refused ||
-           (!trace->failed && numbers_below(study->refusals_ns, study->refusal_count, end_ns) >
-                                  numbers_below(study->refusals_ns, study->refusal_count,
-                                                numbers_since(margin_ns, row->start_ns)));
+           (!trace->failed &&
+            count_between(study->refusals, numbers_since(margin_ns, row->start_ns), end_ns) > 0);
 }
 
 /* Whether the program was stopped before its worker could make the operation's writes. A slow
@@ -142,32 +156,47 @@ static bool is_cut_short(const struct study *study, const struct operation *row)
            row->end_ns + 2 * lag_ns >= study->log->stopped_ns;
 }
 
+/* The operation is the last one that was traced, and should have stored `items`. */
+static void judge_drop(struct study *study, const struct operation *row,
+                       const struct affected_trace *trace, uint32_t items)
+{
+    const struct habit *habit = &study->habits[row->name];
+    const struct evidence *evidence = study->outcome->evidence;
+    const bool has_fewer = trace->stored_ns == 0 || (!habit->varies && !trace->uncounted &&
+                                                     trace->items - trace->unfinished < items);
+    const bool has_worker = habit->lag_ns > OPERATION_CLOCK_MARGIN_NS;
+    const bool may_be_queued = has_worker && habit->last_ns < row->start_ns;
+    if (has_fewer && !was_refused(study, row, trace) && !is_cut_short(study, row))
+        affected_add(&study->tracer, HARM_DROPPED,
+                     trace->unsure || may_be_queued || evidence->versions->ids_cut ||
+                         evidence->direct_writes > 0);
+}
+
 static void judge_success(struct study *study, const struct operation *row)
 {
     const struct habit *habit = &study->habits[row->name];
-    const struct affected_trace trace = affected_trace(&study->tracer, row, habit->tables);
+    const struct affected_trace trace =
+        affected_trace(&study->tracer, row, habit->tables, UINT64_MAX);
     const bool has_count = !habit->varies && habit->tables != 0;
-    const bool has_fewer = trace.stored_ns == 0 || (has_count && !trace.uncounted &&
-                                                    trace.items - trace.unfinished < habit->items);
-    const bool has_worker = habit->lag_ns > OPERATION_CLOCK_MARGIN_NS;
-    const bool may_be_queued = has_worker && habit->last_ns < row->start_ns;
     /* The tries of a journey's step are separate calls, so none of them is a repeated request. */
     const bool has_added_more = study->log == &study->outcome->evidence->journeys &&
                                 !habit->adds_variously && habit->additions > 0 &&
                                 trace.additions > habit->additions;
     if ((has_count && trace.items > habit->items) || has_added_more)
         affected_add(&study->tracer, HARM_DUPLICATED, false);
-    else if (has_fewer && !was_refused(study, row, &trace) && !is_cut_short(study, row))
-        affected_add(&study->tracer, HARM_DROPPED,
-                     trace.unsure || may_be_queued || study->outcome->evidence->versions->ids_cut ||
-                         study->outcome->evidence->direct_writes > 0);
+    else
+        judge_drop(study, row, &trace, habit->items);
+}
+
+static bool always_stores(const struct habit *habit)
+{
+    return habit->successes >= AFFECTED_STORES_MIN && !habit->skips;
 }
 
 static void judge_successes(struct study *study)
 {
     operations_each(row, study->log) {
-        const struct habit *habit = &study->habits[row->name];
-        if (!is_watched(study, row) || habit->successes < AFFECTED_STORES_MIN || habit->skips)
+        if (!is_watched(study, row) || !always_stores(&study->habits[row->name]))
             continue;
         study->outcome->affected.checked++;
         if (!is_before_outage(study, row))
@@ -175,21 +204,30 @@ static void judge_successes(struct study *study)
     }
 }
 
-/* ---- All ---- */
-
-static void count_unclaimed(const struct study *study)
+/* Judges the steps that succeeded before a journey failed. A write that belongs to no journey may
+ * be its own, because only a later step might have told the item's key. */
+static void judge_failed_journeys(struct study *study)
 {
-    struct outcome *outcome = study->outcome;
-    const struct versions_claim *claims;
-    for (uint32_t i = 0; study->log == &outcome->evidence->journeys && i < outcome->history.count;
-         i++) {
-        const struct history_op *op = &outcome->history.ops[i];
-        outcome->affected.unclaimed += op->written != 0 &&
-                                       op->invoke_ns >= outcome->evidence->ids_since_ns &&
-                                       op->return_ns < study->outage_ns &&
-                                       versions_find_claims(outcome->versions, i, &claims) == 0;
+    const struct operation_log *log = study->log;
+    bool *is_usual cleanup(array_free) = xcalloc((size_t)log->count + 1, sizeof(bool));
+    operations_each(row, log)
+        is_usual[row - log->rows] = is_watched(study, row) && is_before_outage(study, row);
+    struct affected_promise *promises cleanup(array_free) =
+        affected_find_promises(&study->tracer, is_usual);
+    operations_each(row, log) {
+        const struct affected_promise promise = promises[row - log->rows];
+        const struct habit *habit = &study->habits[row->name];
+        if ((row->outcome != OPERATION_FAILED && row->outcome != OPERATION_REJECTED) ||
+            promise.items == 0 || !always_stores(habit) || is_before_outage(study, row) ||
+            count_between(study->unclaimed, row->start_ns, row->end_ns) > 0)
+            continue;
+        const struct affected_trace trace =
+            affected_trace(&study->tracer, row, habit->tables, promise.until_ns);
+        judge_drop(study, row, &trace, promise.items);
     }
 }
+
+/* ---- All ---- */
 
 /* The earlier steps of a rejected journey have succeeded, so their losses are listed too. */
 static void excuse_journeys(struct study *study)
@@ -200,7 +238,7 @@ static void excuse_journeys(struct study *study)
     operations_each(row, log) {
         if (row->outcome != OPERATION_REJECTED || operation_log_id(log, row) == NULL)
             continue;
-        (void)affected_trace(&study->tracer, row, AFFECTED_ALL_TABLES);
+        (void)affected_trace(&study->tracer, row, AFFECTED_ALL_TABLES, UINT64_MAX);
         affected_add_losses(&study->tracer);
         outcome->affected.excused[row - log->rows] = affected_was_stranded(&study->tracer);
     }
@@ -265,20 +303,26 @@ bool affected_judge(struct outcome *outcome, struct verdict *ret)
         if (!is_success(&study, row))
             continue;
         outcome->affected.successes++;
-        study.traces[row - log->rows] = affected_trace(&study.tracer, row, AFFECTED_ALL_TABLES);
+        study.traces[row - log->rows] =
+            affected_trace(&study.tracer, row, AFFECTED_ALL_TABLES, UINT64_MAX);
         affected_add_losses(&study.tracer);
     }
     excuse_journeys(&study);
     if (!outcome->evidence->tally.has_gap && study.outage_ns != UINT64_MAX) {
         learn_habits(&study);
-        count_unclaimed(&study);
-        list_refusals(&study);
+        list_writes_without_id(&study);
         judge_successes(&study);
+        if (log == &outcome->evidence->journeys) {
+            outcome->affected.unclaimed =
+                count_between(study.unclaimed, outcome->evidence->ids_since_ns, study.outage_ns);
+            judge_failed_journeys(&study);
+        }
     }
     affected_tracer_deinit(&study.tracer);
     free(study.traces);
     free(study.habits);
-    free(study.refusals_ns);
+    free(study.refusals.at_ns);
+    free(study.unclaimed.at_ns);
     sum_up(outcome);
     conclude(outcome, ret);
     return outcome->affected.checked > 0;

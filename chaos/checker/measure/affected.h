@@ -59,6 +59,7 @@ struct affected_tracer {
     bool *made;                           /* likewise: the write has made a version */
     const struct operation *row;          /* the last operation that was traced */
     uint64_t tables;                      /* in which its items count */
+    uint64_t until_ns;                    /* as given to affected_trace */
     struct own_write *writes;             /* its writes, by item and start */
     uint32_t write_count, write_cap;
 };
@@ -67,29 +68,43 @@ struct affected_tracer {
 #define AFFECTED_ALL_TABLES UINT64_MAX
 
 struct affected_trace {
-    uint64_t stored_ns;  /* the end of its first write to an item that it stored; 0: it has none */
-    uint64_t done_ns;    /* likewise, to the item of its own that it stored last */
-    uint64_t tables;     /* of `items` */
-    uint32_t items;      /* that it has put or updated for itself alone */
-    uint32_t unfinished; /* those of them to which its last write has failed for good */
-    uint32_t additions;  /* its updates that built on a value, as ADD does, and still stand */
-    bool uncounted;      /* it may have written further items */
-    bool unsure;         /* nobody knows whether some write of it took effect */
-    bool failed;         /* a write of it has failed, and not by its condition */
-    bool refused;        /* a write has failed its condition on an item that is not its own */
+    uint64_t stored_ns;   /* the end of its first write to an item that it stored; 0: it has none */
+    uint64_t done_ns;     /* likewise, to the item of its own that it stored last */
+    uint64_t tables;      /* of `items` */
+    uint32_t items;       /* that it has put or updated for itself alone */
+    uint32_t early_items; /* those of them that it had stored by `until_ns` */
+    uint32_t unfinished;  /* those to which its last write began by then, and has failed for good */
+    uint32_t additions;   /* its updates that built on a value, as ADD does, and still stand */
+    bool uncounted;       /* it may have written further items */
+    bool unsure;          /* nobody knows whether some write of it took effect */
+    bool failed;          /* a write of it has failed, and not by its condition */
+    bool refused;         /* a write has failed its condition on an item that is not its own */
 };
 
 void affected_tracer_init(struct affected_tracer *tracer);
 void affected_tracer_deinit(struct affected_tracer *tracer);
 /* Looks up the writes of an operation that has an id, and counts its items in these tables. The
- * next functions are about that operation. */
+ * next functions are about that operation. A delete or a failure after `until_ns` takes no item
+ * from it. */
 struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row,
-                                     uint64_t tables);
+                                     uint64_t tables, uint64_t until_ns);
 /* Adds the operation once for each way in which its writes went missing. */
 void affected_add_losses(struct affected_tracer *tracer);
 /* Whether one of its writes had not replicated when its Region stopped serving. */
 bool affected_was_stranded(const struct affected_tracer *tracer);
 /* Adds it with the items that it has counted if it is duplicated, or else has failed to write. */
 void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful);
+
+/* ---- affected_steps.c ---- */
+
+struct affected_promise { /* of a journey's successful steps */
+    uint64_t until_ns;    /* the end of the last one */
+    uint32_t steps;
+    uint32_t items; /* the fewest that a usual journey of its name had stored after so many steps */
+};
+
+/* Returns one for each row of the journeys; the caller frees them. `is_usual` is by row too. */
+struct affected_promise *affected_find_promises(struct affected_tracer *tracer,
+                                                const bool *is_usual);
 
 #endif

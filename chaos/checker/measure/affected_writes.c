@@ -168,7 +168,8 @@ static enum item_state state_of_item(const struct affected_tracer *tracer, uint3
     const struct history_op *last = tracer->writes[end - 1].op;
     enum item_state state = ITEM_UNWRITTEN;
     if (last->kind == HISTORY_DELETE && tracer->writes[first].op->kind != HISTORY_DELETE &&
-        last->key != HISTORY_KEY_NONE && last->invoke_ns <= tracer->row->end_ns)
+        last->key != HISTORY_KEY_NONE && last->invoke_ns <= tracer->row->end_ns &&
+        last->invoke_ns <= tracer->until_ns)
         return ITEM_TEMPORARY;
     for (uint32_t i = first; i < end; i++) {
         const enum item_state own = state_of_write(tracer, &tracer->writes[i]);
@@ -229,17 +230,20 @@ static void trace_item(const struct affected_tracer *tracer, uint32_t first, uin
     trace->uncounted |= state == ITEM_UNSURE || state == ITEM_TOUCHED;
     if (state == ITEM_OWN && (table_of(tracer, first) & tracer->tables) != 0) {
         trace->items++;
-        trace->unfinished += is_given_up(tracer, first, end);
+        trace->early_items += stored_ns <= tracer->until_ns;
+        trace->unfinished += tracer->writes[end - 1].op->invoke_ns <= tracer->until_ns &&
+                             is_given_up(tracer, first, end);
         trace->tables |= table_of(tracer, first);
     }
 }
 
 struct affected_trace affected_trace(struct affected_tracer *tracer, const struct operation *row,
-                                     uint64_t tables)
+                                     uint64_t tables, uint64_t until_ns)
 {
     struct affected_trace trace = {0};
     tracer->row = row;
     tracer->tables = tables;
+    tracer->until_ns = until_ns;
     if (list_writes(tracer,
                     operation_log_id(evidence_whole_operations(tracer->outcome->evidence), row)))
         trace = (struct affected_trace){row->end_ns, .uncounted = true};

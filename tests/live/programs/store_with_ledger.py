@@ -72,7 +72,24 @@ def check_out_and_charge(user, cart, idempotency_key, correct=store.check_out):
     return correct(user, cart, idempotency_key)
 
 
+def put_and_swallow(item):
+    try:
+        store.CLIENTS[0].put_item(TableName="store", Item={name: {"S": value} for name, value in item.items()})
+    except (store.BotoCoreError, store.ClientError):
+        os.write(LEDGER, (json.dumps({"journey": "swallowed", "id": item["id"].partition("#")[2]}) + "\n").encode())
+
+
+def put_and_reserve(item, correct=store.put):
+    """No mistake: a cart reserves its order's id, which the user learns only at the checkout."""
+    correct(item)
+    if item["id"].startswith("cart#"):
+        correct({"id": f"reserved#{item['id'].removeprefix('cart#')[::-1]}"})
+
+
 MISTAKES = {
+    "reserves": {"put": put_and_reserve,
+                 "check_out": lambda user, cart, _, correct=store.check_out: correct(user, cart, cart[::-1])},
+    "swallows": {"put": put_and_swallow},
     "charges": {"check_out": check_out_and_charge},
     "adds": {"check_out": check_out_by_adding},
     "local_query": {"status_of": query_status},

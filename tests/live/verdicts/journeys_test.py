@@ -132,6 +132,18 @@ class Mistakes(Store):
         for done in drills:
             self.assertEqual([(each["subject"], each["count"]) for each in done.failed["duplicates"]], [("order", 1)])
 
+    def test_a_step_that_stores_nothing_is_a_drop_even_if_a_later_step_fails(self):
+        with ThreadPoolExecutor(2) as pool:
+            correct = pool.submit(self.play, "reserves", *SHORT, "--after", "8s", retry="2s")
+            done = self.play("swallows", *SHORT, "--after", "8s", retry="2s", outage="dns")
+        swallowed = {line["id"] for line in done.ledger["swallowed"]}
+        dropped = {key for key in done.journeys for line in done.ledger[key]
+                   if line["result"] and line["result"].get("cart", line["result"]).get("id") in swallowed}
+        self.assertGreater(sum(done.journeys[key]["outcome"] == "failed" for key in dropped), 5)
+        self.assertEqual([each["count"] for each in done.failed["drops"]], [len(dropped)])
+        self.assertIn("step 4", str([row.get("error") for row in correct.result().journeys.values()]))
+        self.assertEqual(correct.result().failed, {})
+
     def test_a_write_that_had_not_replicated_is_a_loss_and_no_wrong_response(self):
         done = self.play("local_reads", *SHORT, "--after", "8s", retry="2s", outage="lagging")
         self.assertGreater(len(self.compare_with_ledger(done)), 3)

@@ -304,8 +304,9 @@ NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
 NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx status. Tidemark "
      "counts those neither as errors nor as successes.")
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
-     "{count} DynamoDB request[|s] failed in {region}, and no retry succeeded. But the users got "
-     "no 5xx, so the service may be hiding errors.", "Return a 5xx when such a request fails.")
+     "{count} DynamoDB request[|s] failed in {region}, and no retry succeeded. But users got "
+     "good responses meanwhile, so the service may be hiding errors.",
+     "Return a 5xx when such a request fails.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
@@ -712,8 +713,9 @@ DOUBT(REGION_BYPASSED, REMARK,
       "DynamoDB in {regions} got no request, although your service there served users during the "
       "fault.", "Make each instance call DynamoDB in its own Region, which is in AWS_REGION.")
 DOUBT(PERHAPS_HIDDEN, REASON,
-      "DynamoDB requests failed, and no retry succeeded. But the users got no 5xx, so the service "
-      "may be hiding errors.", "Return a 5xx when a request fails, or retry it in another Region.")
+      "DynamoDB requests failed, and no retry succeeded. But users got good responses meanwhile, "
+      "so the service may be hiding errors.",
+      "Return a 5xx when a request fails, or retry it in another Region.")
 DOUBT(HISTORY_FORGOTTEN, REASON,
       "The cluster no longer remembers its oldest faults or tables, so the counts leave out that "
       "time.", "Choose a shorter --since, or run `tidemark reset` before the next test.")

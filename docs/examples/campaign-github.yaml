@@ -11,13 +11,13 @@ jobs:
       matrix:
         shard: [0, 1, 2, 3, 4, 5, 6, 7, 8, 9]
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v7
       - name: Run a shard
         run: |
           tar -xf tools/tidemark-*.tar.gz --strip-components=1 -C "$RUNNER_TEMP"
           "$RUNNER_TEMP/bin/tidemark" chaos run loss.yaml --repeat 1000 --out campaign --quiet \
             --shard ${{ strategy.job-index }}/${{ strategy.job-total }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: shard-${{ strategy.job-index }}
@@ -28,8 +28,8 @@ jobs:
     needs: shards
     if: ${{ !cancelled() }}
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v7
+      - uses: actions/download-artifact@v8
         with:
           pattern: shard-*
           path: campaign
@@ -37,7 +37,7 @@ jobs:
         run: |
           tar -xf tools/tidemark-*.tar.gz --strip-components=1 -C "$RUNNER_TEMP"
           "$RUNNER_TEMP/bin/tidemark" merge campaign
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() }}
         with:
           name: campaign

@@ -67,7 +67,7 @@ static struct phrase describe_progress(const struct jobs *jobs)
     uint64_t left_ms = sum_progress(jobs, "left_ms") / plan->job_count;
     struct phrase found = text_counted(count_findings(jobs), "finding");
     if (sum_progress(jobs, "runs") < plan->job_count)
-        return text_phrase("the first run shows the program's calls");
+        return text_phrase("a plain run shows the program's calls");
     if (plan->job_count == 1 && plan->shard.count == 0 && sum_progress(jobs, "targets") > 0)
         found = text_phrase("%s of %s tried, %s", text_count(sum_progress(jobs, "met")).text,
                             text_counted(sum_progress(jobs, "targets"), "combination").text,

@@ -152,6 +152,7 @@ static void exchange_clear(struct exchange *exchange)
 {
     struct head head = exchange->head;
     struct buf body = exchange->body, answer = exchange->answer;
+    buf_deinit(&exchange->sent_names);
     head_reset(&head);
     buf_reset(&body);
     buf_reset(&answer);
@@ -245,6 +246,8 @@ enum exchange_body exchange_decode_body(struct exchange *exchange)
 {
     struct bytes encoding = BYTES_NONE;
     exchange->still_encoded = false;
+    if (exchange->host->limits->verbatim)
+        return EXCHANGE_BODY_READY;
     for (uint32_t i = 0; i < exchange->request.header_count; i++) {
         const struct http_header *header = &exchange->request.headers[i];
         if (header->name.len != 16 || memcmp(header->name.at, "content-encoding", 16) != 0)
@@ -262,6 +265,11 @@ enum exchange_body exchange_decode_body(struct exchange *exchange)
     exchange->still_encoded =
         !http_equal_nocase(encoding, "identity") && !http_equal_nocase(encoding, "amz-1.0");
     return EXCHANGE_BODY_READY;
+}
+
+struct bytes exchange_sent_names(const struct exchange *exchange)
+{
+    return buf_view(&exchange->sent_names);
 }
 
 bool exchange_is_still_encoded(const struct exchange *exchange)

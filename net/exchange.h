@@ -93,6 +93,7 @@ struct exchange {
     struct inner_client *inner; /* in place of both */
     void *user;
     struct head head;
+    struct buf sent_names;
     struct block *block; /* HTTP/1.1: what the request points into */
     struct buf body;     /* HTTP/2, or decompressed */
     uint64_t body_charged;

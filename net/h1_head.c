@@ -64,7 +64,7 @@ void h1_take_plain_lines(struct h1 *h1)
 {
     struct block *block = h1->block;
     struct exchange *exchange = h1->receiving;
-    if (!h1_before_header(h1))
+    if (!h1_before_header(h1) || h1->host->limits->verbatim)
         return;
     while (exchange->head.count < HTTP_HEADERS_MAX) {
         struct http_header header;
@@ -91,6 +91,8 @@ int h1_name_piece(struct http_parser *parser, const char *at, size_t len)
     }
     struct http_header *header = &head->at[head->count - 1];
     header->name.len += len;
+    if (h1->host->limits->verbatim)
+        buf_append(&exchange->sent_names, at, len);
     struct block *block = h1->block;
     size_t end = h1_offset(h1, at) + len;
     if (end == block->len)

@@ -35,6 +35,7 @@ struct server_limits {
     uint64_t message_bytes_max; /* one gRPC message; 4 MiB; RESOURCE_EXHAUSTED beyond */
     bool shares_connections; /* unsent HTTP/2 answers refuse no new stream; only the total holds */
     enum descriptor_use use; /* the share that its connections count against */
+    bool verbatim;           /* bodies stay encoded, and exchange_sent_names works */
     bool evicts_idle;        /* beyond that share, a new connection replaces the oldest idle one */
 };
 struct server_limits server_limits_default(void);
@@ -126,6 +127,9 @@ void server_close(struct server *server);
 const struct http_request *exchange_request(const struct exchange *exchange);
 /* Whether the body has a Content-Encoding that the server does not know, and has left as it is. */
 bool exchange_is_still_encoded(const struct exchange *exchange);
+/* Returns the names of all headers in the client's case, with nothing between them. Empty unless
+ * the server is `verbatim` and the request is HTTP/1.1. */
+struct bytes exchange_sent_names(const struct exchange *exchange);
 /* The user's own slot, NULL at first. */
 void exchange_set_user(struct exchange *exchange, void *user);
 void *exchange_user(const struct exchange *exchange);

@@ -4,12 +4,11 @@
 
 /* Whether the machine has room for one more run of a drill. */
 
-#include <stdbool.h>
-#include <stdint.h>
+#include "chaos/base/os/processors.h"
 
 struct room {
-    uint64_t first_free_bytes; /* before the first run */
-    uint64_t idle_ms, all_ms;  /* of all processors, at the last look */
+    uint64_t first_free_bytes;         /* before the first run */
+    struct processor_times processors; /* at the last look */
 };
 
 void room_init(struct room *room);

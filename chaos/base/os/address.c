@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "chaos/base/text/file.h"
+#include "conflict/base/alloc.h"
 #include "net/server.h"
 
 enum { PORT_DRAWS_MAX = 16 };
@@ -183,4 +184,31 @@ struct server *address_listen(struct loop *loop, const char *address,
                 server_port(server));
     address_release(&hold);
     return server;
+}
+
+static int bind_loopback(int type, uint16_t port)
+{
+    const struct sockaddr_in any = {
+        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
+    if (fd >= 0 && bind(fd, (const struct sockaddr *)&any, sizeof(any)) == 0)
+        return fd;
+    file_close(&fd);
+    return -1;
+}
+
+int address_claim(char ret[ADDRESS_MAX])
+{
+    enum { PORT_LOW = 61000, PORT_COUNT = 4500 }; /* above the ports that Linux hands out */
+    for (uint64_t i = 0, first = uv_hrtime() / 1000; i < PORT_COUNT; i++) {
+        uint16_t port = (uint16_t)(PORT_LOW + (first + i) % PORT_COUNT);
+        int claim = bind_loopback(SOCK_DGRAM, port);
+        int trial cleanup(file_close) = claim < 0 ? -1 : bind_loopback(SOCK_STREAM, port);
+        if (trial >= 0) {
+            snprintf(ret, ADDRESS_MAX, "127.0.0.1:%u", port);
+            return claim;
+        }
+        file_close(&claim);
+    }
+    return -1;
 }

@@ -41,6 +41,11 @@ void address_from_socket(const struct sockaddr_storage *from, struct address *re
  */
 int address_hold(struct address *address);
 
+/* Finds a port on loopback for a server that cannot bind a held one. The port is only seen to be
+ * free, and the UDP port of the same number keeps other clusters from choosing it. Returns the
+ * descriptor of that claim, or -1 with errno. */
+int address_claim(char ret[ADDRESS_MAX]);
+
 /* A port that is held at its address and, where server_wants_ipv6_loopback says so, on ::1. */
 struct address_hold {
     int fd, ipv6_fd; /* -1: not held */

@@ -5,6 +5,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "chaos/base/os/program_supervisor.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text_output.h"
 #include "conflict/base/alloc.h"
@@ -81,4 +82,13 @@ void program_output_tail(const char *path, off_t from, struct buf *to)
     for (char *line, *lines = (char *)buf_text(&clean); (line = strsep(&lines, "\n")) != NULL;)
         if (lines != NULL || *line != 0)
             buf_printf(to, "  | %s\n", line);
+}
+
+int program_output_open(const char *path)
+{
+    int fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
+    if (fd < 0 || lseek(fd, 0, SEEK_END) <= (off_t)SUPERVISOR_OUTPUT_MAX || ftruncate(fd, 0) == 0)
+        return fd;
+    file_close(&fd);
+    return -1;
 }

@@ -7,7 +7,7 @@
 
 library_packages=(libc6-dev libuv1-dev libnghttp2-dev libhttp-parser-dev libprotobuf-c-dev libleveldb-dev libssl-dev
     libjansson-dev libcyaml-dev libyaml-dev zlib1g-dev libdeflate-dev libzstd-dev libexpat1-dev uthash-dev
-    libxxhash-dev)
+    libxxhash-dev libminizip-dev)
 # gcc calls make to spread link-time optimization over all cores.
 build_packages=(gcc cmake ninja-build make pkgconf protobuf-c-compiler "${library_packages[@]}")
 example_packages=(python3-boto3) # for the drill of the README

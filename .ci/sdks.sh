@@ -75,6 +75,7 @@ install_sdks() {
     fi
     go build -C docs/examples/sdks -o /dev/null # fills Go's caches, so that no two tests compile the SDK
     go build -C tests/live/programs/old_sdks -o /dev/null
+    go build -C tests/live/programs/serverless/go -o /dev/null
 }
 
 mkdir -p "$tools/bin"

@@ -276,7 +276,8 @@ static void print_overview(FILE *to)
             buf_printf(&text, "\n%s:\n", row->group);
         if (row->overview.form != NULL)
             option_list_command(row->overview.form, row->overview.summary, &text);
-        else if (row == find_name(form_word(row, 0)) && find_overview(row) == NULL)
+        else if (row->summary != NULL && row == find_name(form_word(row, 0)) &&
+                 find_overview(row) == NULL)
             option_list_command(row->form, row->summary, &text);
     }
     fprintf(to,
@@ -315,7 +316,7 @@ static int refuse_unknown(const char *word)
         return terminal_refuse(REFUSAL_BAD_USAGE, "put the options after `%s`", word);
     buf_append_text(&names, "one of ");
     for (const struct command *row = command_table; row->form != NULL; row++)
-        if (row == find_name(form_word(row, 0)))
+        if ((row->summary != NULL || row->help != NULL) && row == find_name(form_word(row, 0)))
             buf_printf(&names, "%.*s, ", (int)form_word(row, 0).len, row->form);
     buf_append_text(&names, "help");
     return command_refuse_word(REFUSAL_BAD_USAGE, buf_text(&names), word);

@@ -663,6 +663,8 @@ const struct command command_table[] = {
 
     {"sim ...", "run the Regions' code in virtual time", .main = sim_command},
 
+    {"lambda ...", .main = lambda_command},
+
     {"merge DIR", "give one verdict on runs made with --shard",
      "Gives one verdict on a campaign: the shards that `chaos run --shard` or `sim --shard` has "
      "written, at any depth below DIR.\v"

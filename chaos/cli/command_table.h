@@ -67,6 +67,7 @@ int wait_triggers_command(struct invocation *invocation);
 
 int chaos_command(int argc, char **argv);
 int drill_command(int argc, char **argv);
+int lambda_command(int argc, char **argv);
 int sim_command(int argc, char **argv);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "chaos/cli/drill_command.h"
 
+#include "chaos/aws/functions/deployment.h"
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/value.h"
@@ -62,6 +63,7 @@ static bool apply_options(struct drill_arguments *given, struct config *config, 
     struct drill_plan *plan = &given->plan;
     config->realistic = (config->realistic || given->realistic) && !given->instant;
     config->service.as_deployed = true;
+    config->service.is_needed = drill_has_sender(plan);
     choose_sandbox(given, config);
     sources_override(&config->sources, &given->sources);
     config->pass_credentials |= given->pass_credentials;
@@ -127,7 +129,8 @@ static bool check_thresholds(const struct drill_arguments *arguments, const stru
     const struct drill_plan *plan = &arguments->plan;
     if (drill_has_sender(plan) && config->service.settings.regions == 0)
         return drill_refuse(REFUSAL_NO_SERVICE,
-                            "%s need a service: add --service, or `service` to the file",
+                            "%s need a service: add --service, or `service` to the file, or give "
+                            "`tables` a template with routes to Lambda functions",
                             plan->requests != NULL ? "requests" : "journeys");
     if (plan->routed && json_object_size(config->homes) == 0)
         return drill_refuse(REFUSAL_NO_HOME_RULES, "--routed needs home rules: add --cluster FILE");
@@ -261,10 +264,21 @@ static bool shares_servers(const struct scenario *scenario)
     return scenario->cluster.allowed_ports.count > 0;
 }
 
-static enum outcome_exit play(struct drill_arguments *arguments, const struct scenario *scenario,
-                              struct buf *error)
+static bool check_functions(const struct config *config, const struct scenario *scenario,
+                            struct buf *error)
 {
-    if (!run_check_commands(scenario, error))
+    struct request_list requests cleanup(request_list_deinit) = {
+        .has_journeys = scenario->service.has_journeys};
+    struct buf ignored cleanup(buf_deinit) = {0}; /* the run reports it */
+    return deployment_check(
+        config, request_list_load(&requests, &scenario->workload, &ignored) ? &requests : NULL,
+        error);
+}
+
+static enum outcome_exit play(struct drill_arguments *arguments, const struct config *config,
+                              const struct scenario *scenario, struct buf *error)
+{
+    if (!run_check_commands(scenario, error) || !check_functions(config, scenario, error))
         return refuse_with(REFUSAL_BAD_SETTING, error);
     run_warn_of_commands(scenario);
     if (!run_check_tables(scenario, error))
@@ -284,6 +298,7 @@ static enum outcome_exit play(struct drill_arguments *arguments, const struct sc
         .write_scenario = write_scenario,
         .context = &arguments->plan,
         .scenario = scenario,
+        .stacks = config->stacks,
         .values = arguments->plan.values,
         .settings = settings,
         .thresholds = thresholds,
@@ -343,7 +358,7 @@ static enum outcome_exit drill(struct drill_arguments *arguments, struct buf *er
                 plan->after, settling, (double)settle_ms / 1e3);
         note_unfilled_url(plan, &config);
         drill_note_short_outage(plan, &config.service.settings);
-        return play(arguments, &scenario, error);
+        return play(arguments, &config, &scenario, error);
     }
     for (uint32_t i = 1; i < arguments->outage_count; i++) {
         buf_append_text(&written, "---\n");

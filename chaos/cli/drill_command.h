@@ -51,6 +51,10 @@ bool drill_is_given(const struct drill_file *file, const char *option);
 /* If the error begins with "--OPTION: " and the file gave that value, names its line instead. */
 void drill_file_locate(struct drill_arguments *arguments, struct buf *error);
 
+/* drill_suggestion.c prints a drill's file for the routes of the project in the working directory.
+ * False: it has no routes. */
+bool drill_suggest_file(void);
+
 /* drill_cluster.c. False: as for drill_read_arguments. */
 bool drill_copy_cluster(const struct command_request *cluster, struct config *config,
                         struct buf *error);

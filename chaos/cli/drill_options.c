@@ -368,6 +368,11 @@ static bool refuse_usage(const struct drill_plan *plan)
     if (plan->file == NULL && access("tidemark.yml", F_OK) == 0)
         return drill_refuse(REFUSAL_BAD_USAGE,
                             "rename tidemark.yml to " DRILL_FILE ", or name it with --cluster");
+    if (plan->file == NULL && json_array_size(plan->program) == 0 && drill_suggest_file())
+        return drill_refuse(
+            REFUSAL_BAD_USAGE,
+            "this project has no " DRILL_FILE ". Save the lines above under that name, "
+            "give each request the body that it needs, and run `tidemark drill` again");
     return drill_refuse(REFUSAL_BAD_USAGE,
                         "expected tidemark drill " USAGE_OF_SERVICE
                         "\nor tidemark drill " USAGE_OF_ALL "\nor tidemark drill " USAGE_OF_ONE
@@ -426,7 +431,8 @@ bool drill_read_arguments(int argc, char **argv, struct drill_arguments *argumen
         return refuse_usage(plan);
     arguments->copies_cluster =
         plan->file == NULL && (arguments->cluster.control != NULL ||
-                               (arguments->outage_names == NULL && arguments->services == NULL));
+                               (arguments->outage_names == NULL && arguments->services == NULL &&
+                                !drill_has_sender(plan)));
     if (!check_usage(plan))
         return false;
     if (arguments->sandbox && arguments->no_sandbox)

@@ -13,6 +13,8 @@
 #include <unistd.h>
 
 #include "chaos/aws/all/all.h"
+#include "chaos/aws/functions/deployment.h"
+#include "chaos/aws/functions/function_hosts.h"
 #include "chaos/base/os/identity.h"
 #include "chaos/base/os/paths.h"
 #include "chaos/base/os/process.h"
@@ -424,7 +426,9 @@ static bool open_service(struct up *up, struct buf *error)
     const struct instances_config service = {
         &up->cluster,       &programs, up->data,
         on_service_changed, up,        sandbox_instance_networks(up->cluster.sandbox)};
-    return instances_open(&service, error) && sandbox_forward_balancer(up->cluster.sandbox, error);
+    return deployment_check(up->config, NULL, error) && instances_open(&service, error) &&
+           function_hosts_open(&service, error) &&
+           sandbox_forward_balancer(up->cluster.sandbox, error);
 }
 
 static bool start(struct up *up, struct buf *error)

@@ -185,8 +185,9 @@ struct cluster {
     uint64_t survey_began_ns;
     const char *closed_by; /* the id of a fault that a new Region would get around; NULL: none */
     struct stale_window stale_window;
-    struct sandbox *sandbox;     /* chaos/sandbox; may be NULL */
-    struct instances *instances; /* chaos/service; NULL: the user has no service */
+    struct sandbox *sandbox;               /* chaos/sandbox; may be NULL */
+    struct instances *instances;           /* chaos/service; NULL: the user has no service */
+    struct function_hosts *function_hosts; /* chaos/aws/functions; may be NULL */
     void (*update_instances)(
         struct instances *instances); /* when a Region is killed, or changes its state */
     /* Reads the metric for the health check of this index, and calls instances_note_metric. False:

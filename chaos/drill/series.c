@@ -327,9 +327,9 @@ static enum outcome_exit report(const struct series *series, const char *commit)
         .settings = options->settings};
     for (uint32_t i = 0; i < options->outage_count; i++)
         rows[i] = row_of(series, i, runs + (size_t)i * options->repeat);
-    comparison_add_tested(
-        &comparison,
-        &(struct comparison_plan){options->scenario, options->thresholds, commit, options->repeat});
+    comparison_add_tested(&comparison,
+                          &(struct comparison_plan){options->scenario, options->thresholds, commit,
+                                                    options->repeat, options->stacks});
     comparison_conclude(&comparison, series->interrupted || series->error->len > 0,
                         options->waivers);
     bool written = comparison_publish(&comparison, &options->publish);

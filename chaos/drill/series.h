@@ -20,6 +20,7 @@ struct series_options {
                            struct buf *to);
     void *context;
     const struct scenario *scenario; /* of the first outage */
+    json_t *stacks;                  /* as in struct config; may be NULL */
     const json_t *values;            /* of its variables and headers: named_values.h */
     json_t *settings; /* the drill's options as texts, with `lose`, `for` and perhaps `tables` */
     const char *thresholds; /* as options, for people */

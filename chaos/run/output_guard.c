@@ -46,7 +46,7 @@ static const struct {
     {"@(" SCENARIO_NAME "|seed|result.json|figures.json)?(.part)", ANY_RUN},
     {"@(events|operations|requests|journeys|lost|affected-operations).ndjson?(.part)", ANY_RUN},
     {"@(history|journal|remains).ndjson.gz?(.part)", ANY_RUN},
-    {"@(exec|setup|check|operations|step-+([0-9])|service-*-*-[0-9]).log", ANY_RUN},
+    {"@(exec|setup|check|operations|step-+([0-9])|@(service|functions)-*-*-[0-9]).log", ANY_RUN},
     {"log", ANY_RUN},
     {"campaign.html", OUTPUT_RETAINED_RUN},
     {"run.log", OUTPUT_DRILL_RUN},

@@ -2,6 +2,8 @@
 /* What a program finds when it starts: the tables of `cluster.tables`, and then the service. A
  * built-in workload finds the triggers of its table. */
 
+#include "chaos/aws/functions/deployment.h"
+#include "chaos/aws/functions/function_hosts.h"
 #include "chaos/aws/lambda/lambda.h"
 #include "chaos/base/os/option.h"
 #include "chaos/base/os/terminal.h"
@@ -139,6 +141,9 @@ bool service_configure(struct run *run, struct buf *error)
         !set_list(run, "allow-port", &cluster->allowed_ports, error) ||
         !set_list(run, "kinesis", &cluster->kinesis, error))
         return false;
+    if (scenario_runs_functions(run->scenario) &&
+        !config_read_functions(&run->config, run->scenario->service.of_template, error))
+        return false;
     return sources_read(sources, &run->plans, error) && check_regions(cluster, &run->plans, error);
 }
 
@@ -161,7 +166,9 @@ bool service_open(struct run *run, struct buf *error)
     const struct instances_config service = {
         &run->cluster, &programs, run->output.directory,
         on_changed,    run,       sandbox_instance_networks(run->cluster.sandbox)};
-    return instances_open(&service, error) && sandbox_forward_balancer(run->cluster.sandbox, error);
+    return deployment_check(&run->config, &run->requests, error) &&
+           instances_open(&service, error) && function_hosts_open(&service, error) &&
+           sandbox_forward_balancer(run->cluster.sandbox, error);
 }
 
 static void on_started(struct cluster_wait *wait, bool reached)

@@ -238,9 +238,11 @@ bool sandbox_is_allowed(struct buf *reason)
 
 static bool open_networks(struct sandbox *sandbox, struct buf *error)
 {
-    const struct service_settings *service = &sandbox->cluster->config->service.settings;
+    const struct config *config = sandbox->cluster->config;
+    const struct service_settings *service = &config->service.settings;
     for (uint32_t i = 0; i < SANDBOX_NETWORKS; i++) {
         if (i != SANDBOX_SHARED &&
+            !(i < config->region_count && config_has_callers(config, config->regions[i])) &&
             ((service->regions >> i & 1) == 0 || service->addresses[i] != NULL))
             continue;
         int status = network_open(&sandbox->networks[i], sandbox->directory);

@@ -154,12 +154,10 @@ static void add_made_up(const char *const *named, struct text_list *to)
 
 void credentials_inherit(bool pass, const char *const *named, struct text_list *ret)
 {
-    /* It tells a test helper within the command to leave the credentials as they are. */
-    static const char decision[] = "TIDEMARK_CREDENTIALS";
     check(ret->count == 0);
-    text_list_add(ret, "%s=%s", decision, pass ? "passed" : "made-up");
+    text_list_add(ret, CREDENTIALS_DECISION "=%s", pass ? "passed" : "made-up");
     for (char **pair = environ; *pair != NULL; pair++) {
-        if (sets(*pair, decision))
+        if (sets(*pair, CREDENTIALS_DECISION))
             continue;
         if (pass)
             text_list_add(ret, "%s", *pair);

@@ -9,6 +9,8 @@
 #include "chaos/base/text/text.h"
 
 #define CREDENTIALS_MADE_UP_KEY "tidemark" /* both the access key and its secret */
+/* This variable tells a test helper within a command to leave the credentials as they are. */
+#define CREDENTIALS_DECISION "TIDEMARK_CREDENTIALS"
 #define CREDENTIALS_PASS_HELP "Give your commands your own AWS credentials, not made-up keys"
 
 struct credentials_variable {

@@ -21,8 +21,8 @@ static bool read_url(char *url, struct function_target *target)
     if (strlen(path) > 1)
         snprintf(target->path, sizeof(target->path), "%s", path);
     else
-        snprintf(target->path, sizeof(target->path), "/2015-03-31/functions/%s/invocations",
-                 target->name);
+        snprintf(target->path, sizeof(target->path), "/2015-03-31/functions/%.*s/invocations",
+                 FUNCTION_NAME_MAX, target->name);
     *path = 0;
     const char *end = host + (*host == '[' ? 1 + strspn(host + 1, "0123456789abcdefABCDEF:.")
                                            : strspn(host, NAME_LETTERS "."));

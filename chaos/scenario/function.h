@@ -10,8 +10,8 @@
 enum { FUNCTIONS_MAX = 100, FUNCTION_NAME_MAX = 64, FUNCTION_URL_MAX = 250 };
 
 struct function_target {
-    uint16_t region; /* REGION_ID_NONE: all */
-    char name[FUNCTION_NAME_MAX + 1];
+    uint16_t region;                    /* REGION_ID_NONE: all */
+    char name[FUNCTION_URL_MAX];        /* the logical ID of a template can be longer than a name */
     char address[FUNCTION_URL_MAX + 4]; /* HOST:PORT; empty for the URL `none` */
     char path[FUNCTION_URL_MAX + 1];
 };

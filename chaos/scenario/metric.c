@@ -89,7 +89,7 @@ const char *scenario_never_measured(const struct scenario *scenario, enum scenar
     if (row->of_service)
         return scenario->service.regions == 0 ? SERVICE_ABSENT : NULL;
     if (row->of_functions)
-        return scenario->cluster.functions.count == 0
+        return scenario->cluster.functions.count == 0 && !scenario_runs_functions(scenario)
                    ? "there is no Lambda function: add `cluster.functions`"
                    : NULL;
     uint32_t kind = 1u << scenario->workload.kind;

@@ -449,6 +449,13 @@ struct scenario {
     const char *removed_threshold; /* the key of one that only such a run may have; or NULL */
 };
 
+/* Whether a run starts the functions of its templates itself, as each drill does. */
+static inline bool scenario_runs_functions(const struct scenario *scenario)
+{
+    return scenario->cluster.tables.count > 0 &&
+           (scenario->service.of_template || scenario->checks.set >> CHECK_TRIGGERS & 1);
+}
+
 void scenario_init(struct scenario *scenario);
 void scenario_deinit(struct scenario *scenario);
 /* Reads a scenario from its text; `file` is its name in messages. False: each line of error is

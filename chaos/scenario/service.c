@@ -76,9 +76,12 @@ static json_t *urls_schema(void)
 
 static void read_exec(struct reader *reader, const struct node *node, void *into)
 {
+    static const char *const word[] = {SERVICE_OF_TEMPLATE, NULL};
+    struct service_settings *service = into;
     struct scenario_workload program = {0};
     scenario_read_exec(reader, node, &program);
-    ((struct service_settings *)into)->exec = program.exec;
+    service->of_template = node_has_text(node, SERVICE_OF_TEMPLATE);
+    service->exec = service->of_template ? word : program.exec;
 }
 
 /* For keys that are read together, or that only the reader of templates needs. */
@@ -107,7 +110,8 @@ static json_t *places_schema(void)
 #define TIME(member, least) .type = FIELD_TIME, OF(member), .min = (least), .max = SCENARIO_HOUR_NS
 static const struct field fields[] = {
     {"exec", FIELD_CUSTOM, .read = read_exec, .schema = scenario_schema_exec,
-     .help = "The command that runs once in each Region, and listens on $PORT"},
+     .help = "The command that runs once in each Region, and listens on $PORT; or `template`, for "
+             "the routes and functions in the files of `cluster.tables`"},
     {"urls", FIELD_CUSTOM, .read = read_urls, .schema = urls_schema,
      .help = "By Region, the URL of an instance that you run yourself"},
     {"port", FIELD_WHOLE, OF(port), .min = 1, .max = UINT16_MAX,

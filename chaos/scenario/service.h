@@ -15,6 +15,11 @@
 
 enum { SERVICE_REGIONS_MAX = 8, SERVICE_CHECKERS_MAX = 64 };
 #define SERVICE_LOG_FORMAT "%s/service-%s.log" /* of a folder and a Region */
+#define SERVICE_OF_TEMPLATE "template" /* as its `exec`: the routes of the files of tables */
+#define SERVICE_STACKS_FORMAT "%s/.tidemark-functions/stacks.json" /* of the data directory */
+#define SERVICE_LACKS_ROUTES                                                                       \
+    "the service is `template`, but the files of `tables` have no route to a Lambda function"
+#define SERVICE_CHECK_AGENT "tidemark-health-check"
 #define SERVICE_ABSENT                                                                             \
     "this cluster has no service: start it with --service, or add the key `service`"
 
@@ -29,6 +34,7 @@ enum service_preset { SERVICE_QUICK, SERVICE_ROUTE53, SERVICE_TEMPLATE };
 /* A Region is its index in the cluster, and a set of Regions has a bit for each index. */
 struct service_settings {
     const char *const *exec;                    /* NULL: only `addresses` have an instance */
+    bool of_template;                           /* `exec` is only the word SERVICE_OF_TEMPLATE */
     const char *addresses[SERVICE_REGIONS_MAX]; /* HOST:PORT of an instance that the user runs */
     uint8_t regions;                            /* that have an instance; 0: there is no service */
     uint8_t off;                                /* whose routing control begins off */

@@ -4,7 +4,6 @@
  * it. */
 
 #include <errno.h>
-#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -17,38 +16,8 @@
 #include "conflict/base/alloc.h"
 
 enum { PROBE_MS = 20, PROBE_TIMEOUT_MS_MIN = 2000, TELL_FIRST_MS = 5000, TELL_AGAIN_MS = 15000 };
-enum { PORT_LOW = 61000, PORT_COUNT = 4500 }; /* above the ports that Linux hands out */
 
 /* ---- Its port ---- */
-
-static int bind_port(int type, uint16_t port)
-{
-    const struct sockaddr_in any = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = socket(AF_INET, type | SOCK_CLOEXEC, 0);
-    if (fd >= 0 && bind(fd, (const struct sockaddr *)&any, sizeof(any)) == 0)
-        return fd;
-    file_close(&fd);
-    return -1;
-}
-
-/* Not every server can bind a port that address_hold keeps. So the port is only seen to be free,
- * and the UDP port of the same number keeps other clusters from choosing it. */
-static bool claim_port(struct instance *instance)
-{
-    for (uint64_t i = 0, first = uv_hrtime() / 1000; i < PORT_COUNT; i++) {
-        uint16_t port = (uint16_t)(PORT_LOW + (first + i) % PORT_COUNT);
-        int claim = bind_port(SOCK_DGRAM, port);
-        int trial cleanup(file_close) = claim < 0 ? -1 : bind_port(SOCK_STREAM, port);
-        if (trial >= 0) {
-            instance->port_claim = claim;
-            snprintf(instance->address, sizeof(instance->address), "127.0.0.1:%u", port);
-            return true;
-        }
-        file_close(&claim);
-    }
-    return false;
-}
 
 /* The sandbox has opened its own ports in the instance's network already. */
 static bool take_fixed_port(struct instance *instance, struct buf *error)
@@ -66,8 +35,10 @@ static bool choose_port(struct instance *instance, struct buf *error)
 {
     if (instance->instances->settings->port != 0)
         return take_fixed_port(instance, error);
-    return claim_port(instance) || text_fail(error, "no port is free for the service in %s: %s",
-                                             instance->region->name, strerror(errno));
+    instance->port_claim = address_claim(instance->address);
+    return instance->port_claim >= 0 ||
+           text_fail(error, "no port is free for the service in %s: %s", instance->region->name,
+                     strerror(errno));
 }
 
 bool instance_init(struct instance *instance, struct buf *error)
@@ -177,7 +148,7 @@ struct client_request *instance_ask(struct instance *instance, const struct rout
     const struct http_header headers[] = {
         {bytes_literal("host"),
          bytes_text(host != NULL ? host : instance->instances->url + strlen("http://"))},
-        {bytes_literal("user-agent"), bytes_literal("tidemark-health-check")}};
+        {bytes_literal("user-agent"), bytes_literal(SERVICE_CHECK_AGENT)}};
     const struct client_call call = {.method = bytes_literal("GET"),
                                      .path = bytes_text(check->path),
                                      .headers = headers,
@@ -232,18 +203,20 @@ static void on_start_timer(uv_timer_t *timer)
     }
 }
 
-/* Returns 0 or an errno. The log goes on from start to start, until it is full. */
+/* Returns 0 or an errno. */
 static int spawn(struct instance *instance)
 {
     struct text_list *environment = &instance->instances->environment;
-    int fd cleanup(file_close) =
-        open(instance->log, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0644);
-    if (fd < 0 || (lseek(fd, 0, SEEK_END) > (off_t)SUPERVISOR_OUTPUT_MAX && ftruncate(fd, 0) != 0))
+    struct text_list own cleanup(text_list_deinit) = {0};
+    int fd cleanup(file_close) = program_output_open(instance->log);
+    if (fd < 0)
         return errno;
     instance->log_from = lseek(fd, 0, SEEK_END);
     exec_place(environment, instance->region->name, strrchr(instance->address, ':') + 1);
+    if (instance->instances->settings->of_template)
+        instances_list_function_command(instance->instances->config.cluster, &own);
     const struct program_supervisor_config config = {
-        (char *const *)(uintptr_t)instance->instances->settings->exec,
+        own.count > 0 ? own.at : (char *const *)(uintptr_t)instance->instances->settings->exec,
         environment->at,
         fd,
         SUPERVISOR_OUTPUT_MAX,

@@ -4,6 +4,7 @@
 
 #include <sys/wait.h>
 
+#include "chaos/base/os/paths.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/cluster/traffic.h"
 #include "chaos/history/operations/user_request.h"
@@ -227,6 +228,34 @@ json_t *instances_describe(struct instances *instances, uint32_t seconds)
 
 /* ---- Life ---- */
 
+void instances_list_variables(const struct instances_config *config, struct text_list *ret)
+{
+    struct cluster *cluster = config->cluster;
+    struct exec_cluster programs = *config->programs;
+    struct buf names cleanup(buf_deinit) = {0};
+    for (uint32_t i = 0; i < cluster->config->region_count; i++)
+        buf_printf(&names, "%s%s", i > 0 ? "," : "", cluster->regions[i].name);
+    programs.regions = buf_text(&names);
+    programs.seed = cluster->config->seed;
+    programs.variables = (const char *const *)cluster->config->variables.at;
+    programs.pass_credentials = cluster->config->pass_credentials;
+    programs.data = cluster->data;
+    programs.service = instances_url(cluster->instances);
+    programs.endpoints = cluster_list_endpoints(cluster, NULL);
+    exec_environment(&programs, ret);
+    json_decref(programs.endpoints);
+    if (getenv("TIDEMARK_PROGRAMS") ==
+        NULL) /* for `tidemark-lambda` of a package without programs */
+        text_list_add(ret, "TIDEMARK_PROGRAMS=%s", cluster->programs);
+}
+
+void instances_list_function_command(const struct cluster *cluster, struct text_list *ret)
+{
+    char *self cleanup(text_release) = paths_self();
+    text_list_extend(ret, self, "lambda", "--stacks", NULL);
+    text_list_add(ret, SERVICE_STACKS_FORMAT, cluster->data);
+}
+
 bool instances_open(const struct instances_config *config, struct buf *error)
 {
     struct cluster *cluster = config->cluster;
@@ -243,19 +272,7 @@ bool instances_open(const struct instances_config *config, struct buf *error)
     check(uv_timer_init(&instances->loop->uv, &instances->routing_timer) == 0);
     if (!balancer_open(instances, error))
         return false;
-    struct exec_cluster programs = *config->programs;
-    struct buf names cleanup(buf_deinit) = {0};
-    for (uint32_t i = 0; i < cluster->config->region_count; i++)
-        buf_printf(&names, "%s%s", i > 0 ? "," : "", cluster->regions[i].name);
-    programs.regions = buf_text(&names);
-    programs.seed = cluster->config->seed;
-    programs.variables = (const char *const *)cluster->config->variables.at;
-    programs.pass_credentials = cluster->config->pass_credentials;
-    programs.data = cluster->data;
-    programs.service = instances->url;
-    programs.endpoints = cluster_list_endpoints(cluster, NULL);
-    exec_environment(&programs, &instances->environment);
-    json_decref(programs.endpoints);
+    instances_list_variables(config, &instances->environment);
     for (uint32_t i = 0; i < SERVICE_REGIONS_MAX; i++) {
         if ((settings->regions >> i & 1) == 0)
             continue;

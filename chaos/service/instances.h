@@ -74,6 +74,10 @@ struct instances_config {
 
 /* Opens the load balancer's port and sets cluster->instances, if the cluster has a service. */
 bool instances_open(const struct instances_config *config, struct buf *error);
+/* Each fills an empty list: with the variables of an instance, but for its Region and its port; and
+ * with the command that serves the routes of the cluster's templates. */
+void instances_list_variables(const struct instances_config *config, struct text_list *ret);
+void instances_list_function_command(const struct cluster *cluster, struct text_list *ret);
 /* Starts the instances. Once all of them answer, health checks and the log of users begin. */
 void instances_start(struct instances *instances);
 /* Kills the instances, and returns to the state before instances_start. */

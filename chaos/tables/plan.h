@@ -100,14 +100,30 @@ json_t *plan_left_out_mapping(const char *logical_id, const json_t *properties);
 
 /* The resources of chaos/template/route53.h. */
 struct plan_routes {
-    uint64_t regions;      /* of the service, as bits by ID; 0: the resources are not kept */
-    const json_t *places;  /* the service's key of that name; may be NULL */
-    const json_t *imports; /* the exports that an earlier reading has found; may be NULL */
-    json_t *exports;       /* by NAME and by REGION:NAME; NULL: they are not kept */
+    uint64_t regions;     /* of the service, as bits by ID; 0: the resources are not kept */
+    const json_t *places; /* the service's key of that name; may be NULL */
     struct route53_resource *first, *last;
     uint32_t count, steps, stack_count;
-    bool has_imports;
     bool lacks_some; /* a limit has left them out */
+};
+
+/* The Lambda functions of chaos/template/functions.h. */
+struct plan_functions {
+    /* As bits by ID. A template that names no Region has its functions and triggers in each of
+     * these. 0: only in the plans' own Region. */
+    uint64_t regions;
+    uint64_t replicated; /* where a table of one Region is about to get replicas */
+    json_t *stacks;      /* NULL: the functions are not kept */
+    bool with_routes;
+    uint32_t steps;
+};
+
+/* The values that stacks pass to each other (chaos/template/exports.h), by NAME and by REGION:NAME.
+ */
+struct plan_exports {
+    const json_t *earlier; /* those that an earlier reading has found; may be NULL */
+    json_t *found;         /* NULL: they are not kept */
+    bool are_imported;
 };
 
 struct table_plans {
@@ -117,6 +133,8 @@ struct table_plans {
     struct resource_plan *resources;
     uint32_t resource_count, resource_cap, resource_steps;
     struct plan_routes routes;
+    struct plan_functions functions;
+    struct plan_exports exports;
     uint16_t region;             /* of a table whose file names none */
     struct accounts accounts;    /* of the cluster */
     json_t *parameters;          /* values for templates, by name */

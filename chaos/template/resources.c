@@ -61,6 +61,15 @@ static const struct resource_type *type_of(const struct node *resource)
     return NULL;
 }
 
+/* Whether the load makes the resource for this stack. Of a further stack, it makes only triggers
+ * and the names of their functions. */
+static bool is_made(const struct template_scope *scope, const struct node *resource)
+{
+    const struct resource_type *type = type_of(resource);
+    return type != NULL && (!scope->only_functions || strstr(type->name, "::Lambda::") != NULL ||
+                            strcmp(type->name, SAM_FUNCTION) == 0);
+}
+
 /* Real types, such as the clusters of DAX and EKS, are only three letters apart. */
 const char *resources_nearest_type(const char *text)
 {
@@ -126,7 +135,7 @@ static json_t *dependencies(const struct template_scope *scope, const struct nod
     bool many = names != NULL && names->kind == NODE_LIST;
     json_t *list = json_array();
     for (const struct node *at = many ? names->first : names; at; at = many ? at->next : NULL)
-        if (at->text != NULL && type_of(scope_find_in(scope, "Resources", at->text)) != NULL)
+        if (at->text != NULL && is_made(scope, scope_find_in(scope, "Resources", at->text)))
             json_array_append_new(list,
                                   json_sprintf(PLAN_REFERENCE "%s.Ref" PLAN_REFERENCE, at->text));
     return list;
@@ -195,6 +204,26 @@ static bool names_foreign_table(const struct template_scope *scope, json_t *tree
     json_each_member(name, member, tree)
         found |= names_foreign_table(scope, member);
     return found;
+}
+
+/* Whether a further stack lacks this trigger, because its table is only in other Regions. `request`
+ * may be NULL. */
+static bool is_elsewhere(struct template_scope *scope, const json_t *request)
+{
+    const char *source =
+        json_get_text_or(json_object_get(request, "Properties"), "EventSourceArn", "");
+    if (!scope->only_functions)
+        return false;
+    if (!text_skip_prefix(&source, PLAN_REFERENCE))
+        return strstr(source, ":dynamodb:") != NULL && strstr(source, scope->given_region) == NULL;
+    char *id cleanup(text_release) = xstrndup(source, strcspn(source, "."));
+    const struct node *name = scope_named_value(scope, scope->root, id);
+    uint64_t regions = 0;
+    for (const struct table_plan *table = scope->plans->first; table != NULL; table = table->next)
+        if (node_has_text(name, table->name))
+            regions |= plan_regions(table) |
+                       (table->replica_count == 1 ? scope->plans->functions.replicated : 0);
+    return regions != 0 && !(regions >> scope->region & 1);
 }
 
 static const struct node *globals_of(const struct template_scope *scope)
@@ -316,7 +345,9 @@ static void read_event(struct template_scope *scope, struct resource_plan plan,
     if (request == NULL)
         leave_out(scope, plan.file, plan.line, id);
     refer_to_latest(plans, plan, request);
-    if (!node_has_text(type, "Kinesis") && !node_has_text(type, "MSK"))
+    if (is_elsewhere(scope, request))
+        json_decref(request);
+    else if (!node_has_text(type, "Kinesis") && !node_has_text(type, "MSK"))
         add_plan(plans, plan, request != NULL ? request : plan_left_out_mapping(id, NULL));
 }
 
@@ -426,8 +457,10 @@ void resources_read(struct template_scope *of_tables, const char *file)
     for (const struct node *at = resources->first; at != NULL; at = at->next) {
         bool is_table = template_is_table(at) && plans->resource_count < RESOURCE_PLANS_MAX;
         json_t *request = is_table              ? read_table(&scope, at)
-                          : type_of(at) != NULL ? read_request(&scope, file, at)
+                          : is_made(&scope, at) ? read_request(&scope, file, at)
                                                 : NULL;
+        if (is_elsewhere(&scope, request))
+            json_release(&request);
         const struct resource_plan plan = {.logical_id = at->key,
                                            .file = file,
                                            .line = at->line,
@@ -436,13 +469,13 @@ void resources_read(struct template_scope *of_tables, const char *file)
                                            .values = values};
         refer_to_latest(plans, plan, request);
         add_plan(plans, plan, request);
-        if (request != NULL && is_table && scope.has_destination)
+        if (request != NULL && is_table && scope.has_destination && !scope.only_functions)
             read_destinations(&scope, at);
         if (node_has_text(node_find(at, "Type"), SAM_FUNCTION))
             read_events(&scope, plan, at);
-        if (type_of(at) == NULL)
+        if (type_of(at) == NULL && !scope.only_functions)
             note_misspelt(&scope, plan, at);
-        if (!is_table)
+        if (!is_table && !scope.only_functions)
             note_hidden(&scope, plan, at, false);
     }
     plans->resource_steps = scope.steps;

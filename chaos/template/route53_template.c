@@ -1,12 +1,12 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The routing resources of a template. A template without a Region of its own is evaluated for each
- * Region of the service, and route53_routing.c drops the records that this has repeated. A stack
- * finds the exports of others from an earlier reading of all files. */
+ * Region of the service, and route53_routing.c drops the records that this has repeated. */
 
 #include "chaos/template/route53_readers.h"
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
+#include "chaos/template/exports.h"
 #include "chaos/template/route53.h"
 #include "chaos/template/template_internal.h"
 #include "chaos/template/unread.h"
@@ -97,17 +97,6 @@ static struct route53_value read_value(struct template_scope *scope, const struc
 
 /* ---- References ---- */
 
-/* template_scope.import */
-static bool import(const struct template_scope *scope, const char *name, struct buf *to)
-{
-    struct plan_routes *routes = &scope->plans->routes;
-    char *regional cleanup(text_release) = text_new("%s:%s", region_id_name(scope->region), name);
-    routes->has_imports = true;
-    buf_append_text(to, json_get_text_or(routes->imports, regional,
-                                         json_get_text_or(routes->imports, name, "")));
-    return to->len > 0;
-}
-
 /* Returns the property that Ref gives for the resource, if the template itself knows that. */
 static const char *find_own_name(struct template_scope *scope, const struct node *resource)
 {
@@ -138,7 +127,7 @@ static bool refer(const struct template_scope *given, const char *name, struct b
     const struct node *resource = scope_find_in(given, "Resources", id);
     const struct route53_type *type = type_of(resource);
     if (strncmp(attribute, "Outputs.", 8) == 0 || *attribute == '/')
-        return import(given, attribute, to);
+        return exports_import(given, attribute, to);
     const bool is_generated =
         resource == NULL && given->of_service && strcmp(id, "ApiGatewayRestApi") == 0;
     if (resource == NULL && (strncmp(id, "Serverless", 10) == 0 || is_generated ||
@@ -167,35 +156,6 @@ static bool refer(const struct template_scope *given, const char *name, struct b
     else
         route53_make_up(type, label, attribute, region_id_name(given->region), to);
     return true;
-}
-
-static void export(struct stack *stack, const char *prefix, const char *name,
-                   const struct node *node)
-{
-    json_t *exports = stack->scope.plans->routes.exports;
-    const char *text = name != NULL ? read_value(&stack->scope, node, "").text : NULL;
-    if (text == NULL)
-        return;
-    char *key cleanup(text_release) =
-        text_new("%s:%s%s", region_id_name(stack->scope.region), prefix, name);
-    json_object_update_missing_new(exports,
-                                   json_pack("{s:s, s:s}", key, text, strchr(key, ':') + 1, text));
-}
-
-/* The CDK exports to another Region through a custom resource with WriterProps. */
-static void add_exports(struct stack *stack, const struct node *resources)
-{
-    for (const struct node *at = node_find_first(stack->scope.root, "Outputs"); at && at->key;
-         at = at->next) {
-        export(stack, "Outputs.", at->key, node_find(at, "Value"));
-        export(stack, "", read_value(&stack->scope, at, "Export.Name").text,
-               node_find(at, "Value"));
-    }
-    for (const struct node *writer = resources->first; writer != NULL; writer = writer->next)
-        for (const struct node *at = node_find_first(
-                 node_find(node_find(writer, "Properties"), "WriterProps"), "exports");
-             at != NULL; at = at->next)
-            export(stack, "", at->key, at);
 }
 
 /* ---- Resources ---- */
@@ -326,7 +286,7 @@ static void read_stack(const struct template_scope *of_tables, struct route53_re
     stack.scope.region = common.region;
     stack.scope.given_region = NULL;
     stack.scope.refer = refer;
-    stack.scope.import = import;
+    stack.scope.import = exports_import;
     for (const struct node *at = resources->first; at != NULL; at = at->next) {
         struct route53_resource loop = stack.common;
         loop.name = at->key;
@@ -340,8 +300,8 @@ static void read_stack(const struct template_scope *of_tables, struct route53_re
     add_globals(&stack, node_find(of_tables->root, "Globals"));
     if (of_tables->of_service)
         add_service(&stack);
-    if (routes->exports != NULL)
-        add_exports(&stack, resources);
+    if (routes->regions != 0)
+        exports_add(&stack.scope);
     routes->steps = stack.scope.steps;
     routes->lacks_some |= template_exhausted(&stack.scope);
 }

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The framework compiles each function, and each of its `stream` events, to a resource. These have
  * the framework's logical IDs and defaults, because `resources` may refer to them or add to them.
- */
+ * A function's code and routes take the form that they have in SAM. */
 
 #include "chaos/template/serverless.h"
 
@@ -21,7 +21,8 @@ struct function {
     struct service *service;
     struct node *resources;
     const struct node *written;
-    const char *stem; /* of its logical IDs */
+    const struct node *provider; /* the settings that all functions share */
+    const char *stem;            /* of its logical IDs */
     const char *id;
 };
 
@@ -193,6 +194,103 @@ static void add_mapping(const struct function *function, const struct node *stre
         add_text(service, mapping, "StartingPosition", "TRIM_HORIZON");
 }
 
+/* ---- Code and routes ---- */
+
+/* Returns the function's own setting, or else the provider's. May be NULL. */
+static const struct node *find_setting(const struct function *function, const char *key)
+{
+    const struct node *own = node_find(function->written, key);
+    return own != NULL ? own : node_find(function->provider, key);
+}
+
+/* `fallback` may be NULL. */
+static void add_or(struct service *service, struct node *parent, const char *key,
+                   const struct node *value, const char *fallback)
+{
+    if (value == NULL && fallback != NULL)
+        add_text(service, parent, key, fallback);
+    add_value(service, parent, key, value);
+}
+
+static void add_code(const struct function *function, struct node *properties)
+{
+    struct service *service = function->service;
+    const struct node *const maps[] = {node_find(function->provider, "environment"),
+                                       node_find(function->written, "environment")};
+    const struct node *artifact = node_find(node_find(function->written, "package"), "artifact");
+    add_value(service, properties, "Handler", node_find(function->written, "handler"));
+    add_value(service, properties, "ImageUri", node_find(function->written, "image"));
+    add_or(service, properties, "CodeUri",
+           artifact != NULL ? artifact
+                            : node_find(node_find(function->provider, "package"), "artifact"),
+           ".");
+    add_or(service, properties, "Runtime", find_setting(function, "runtime"), "nodejs20.x");
+    add_or(service, properties, "Timeout", find_setting(function, "timeout"), "6");
+    add_or(service, properties, "MemorySize", find_setting(function, "memorySize"), "1024");
+    add_value(service, properties, "Layers", find_setting(function, "layers"));
+    add_value(service, properties, "ReservedConcurrentExecutions",
+              node_find(function->written, "reservedConcurrency"));
+    struct node *variables = add_empty(
+        service, add_empty(service, properties, "Environment", NODE_MAP), "Variables", NODE_MAP);
+    for (size_t i = 0; i < array_len(maps); i++)
+        for (const struct node *at = maps[i] != NULL ? maps[i]->first : NULL; at && at->key;
+             at = at->next)
+            add_value(service, variables, at->key, at);
+    const struct node *url = node_find(function->written, "url");
+    if (url != NULL && !node_is_null(url) && !node_has_text(url, "false"))
+        add_empty(service, properties, "FunctionUrlConfig", NODE_MAP);
+}
+
+/* `written` is "METHOD path", "*" or a mapping, under `http` or `httpApi`. */
+static void add_route(const struct function *function, struct node *events,
+                      const struct node *written)
+{
+    struct service *service = function->service;
+    const bool is_rest = strcmp(written->key, "http") == 0;
+    struct node *event = add_empty(service, events, written->key, NODE_MAP);
+    add_text(service, event, "Type", is_rest ? "Api" : "HttpApi");
+    struct node *route = add_empty(service, event, "Properties", NODE_MAP);
+    const char *text = written->text != NULL ? written->text : "",
+               *path = text + strcspn(text, " ");
+    if (is_unresolved(written))
+        add_value(service, route, "Path", written);
+    add_or(service, route, "Method", node_find(written, "method"),
+           *path != 0
+               ? bytes_copy_text(service->scope->arena, bytes_make(text, (size_t)(path - text)))
+               : NULL);
+    add_or(service, route, "Path", node_find(written, "path"),
+           *path != 0 ? path + strspn(path, " ") : NULL);
+    add_value(service, route, "Integration", node_find(written, "integration"));
+    add_value(service, route, "Authorizer", node_find(written, "authorizer"));
+    add_value(service, route, "PayloadFormatVersion",
+              node_find(node_find(function->provider, "httpApi"), "payload"));
+}
+
+static void add_routes(const struct function *function, struct node *properties)
+{
+    struct node *events = add_empty(function->service, properties, "Events", NODE_MAP);
+    for (const struct node *at = node_find_first(function->written, "events"); at != NULL;
+         at = at->next)
+        for (const struct node *kind = at->first; kind != NULL && kind->key != NULL;
+             kind = kind->next)
+            if (strcmp(kind->key, "http") == 0 || strcmp(kind->key, "httpApi") == 0)
+                add_route(function, events, kind);
+}
+
+/* Copies the settings of `provider`, and `package`, with their variables resolved. */
+static const struct node *copy_provider(struct service *service, struct node *holder)
+{
+    static const char *const keys[] = {"runtime", "timeout",     "memorySize",
+                                       "layers",  "environment", "httpApi"};
+    struct node *provider = add_empty(service, holder, "provider", NODE_MAP);
+    for (size_t i = 0; i < array_len(keys); i++)
+        if (service_find_setting(service, keys[i]) != NULL)
+            service_copy(service, provider, service_find_setting(service, keys[i]));
+    if (node_find(service->root, "package") != NULL)
+        service_copy(service, provider, node_find(service->root, "package"));
+    return provider;
+}
+
 /* ---- A function ---- */
 
 static void name_function(struct function *function)
@@ -233,9 +331,9 @@ static void note_stray_streams(const struct function *function, const struct nod
 }
 
 static void add_function(struct service *service, struct node *resources,
-                         const struct node *written)
+                         const struct node *written, const struct node *provider)
 {
-    struct function function = {service, resources, written, NULL, NULL};
+    struct function function = {service, resources, written, provider, NULL, NULL};
     const struct node *events = node_find(written, "events"), *name = node_find(written, "name");
     name_function(&function);
     struct node *properties =
@@ -250,6 +348,8 @@ static void add_function(struct service *service, struct node *resources,
     } else {
         add_value(service, properties, "FunctionName", name);
     }
+    add_code(&function, properties);
+    add_routes(&function, properties);
     note_stray_streams(&function, written);
     if (events == NULL || !is_known(service, events, written->key))
         return;
@@ -276,6 +376,7 @@ void service_add_functions(struct service *service, struct node *resources)
         return;
     struct node *holder = arena_new(service->scope->arena, struct node);
     *holder = (struct node){.kind = NODE_MAP, .line = written->line};
+    const struct node *provider = copy_provider(service, holder);
     const struct node *functions = service_copy(service, holder, written);
     if (template_exhausted(service->scope)) {
         plans_note_at(service->scope->plans, service->file, written->key_line, written->key,
@@ -283,11 +384,12 @@ void service_add_functions(struct service *service, struct node *resources)
         return;
     }
     bool list = functions->kind == NODE_LIST;
-    for (const struct node *part = list ? functions->first : functions; part; part = part->next) {
+    for (const struct node *part = list ? functions->first : functions; part;
+         part = list ? part->next : NULL) {
         if (part->kind != NODE_MAP || !is_known(service, part, written->key))
             continue;
         for (const struct node *at = part->first; at != NULL; at = at->next)
             if (is_known(service, at, at->key))
-                add_function(service, resources, at);
+                add_function(service, resources, at, provider);
     }
 }

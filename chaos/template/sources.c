@@ -176,6 +176,7 @@ static bool read_table_folder(struct table_plans *plans, const char *named, stru
 {
     static const char *const of_cdk[] = {".template.json", NULL};
     static const char *const of_all[] = {".json", ".yaml", ".yml", ".template", NULL};
+    named = sources_prefer_built(plans, named);
     json_t *folders cleanup(json_release) = json_pack("[o]", json_string_nocheck(named));
     bool cdk = cdk_is_folder(plans, named), good = true;
     for (size_t i = 0; good && i < json_array_size(folders); i++) {
@@ -186,7 +187,8 @@ static bool read_table_folder(struct table_plans *plans, const char *named, stru
         const json_t *paths = sources_list_folder(plans, folder, cdk ? of_cdk : of_all, error);
         good = paths != NULL;
         for (size_t j = 0; j < json_array_size(paths); j++)
-            good &= read_of_folder(plans, text_at(paths, j), &manifest, error);
+            good &= read_of_folder(plans, sources_prefer_built(plans, text_at(paths, j)), &manifest,
+                                   error);
         if (!good && i > 0)
             buf_printf(error, "%s: to load only one Stage, name its directory, such as %s\n", named,
                        text_at(folders, 1));
@@ -403,6 +405,8 @@ static bool check_items(struct table_plans *plans, struct table_plan *plan, stru
 static bool read_templates(const struct table_sources *sources, struct table_plans *plans,
                            const struct table_plans *trial, struct buf *error)
 {
+    plans->functions.regions = sources->stacks;
+    plans->functions.replicated = sources->replicate;
     if (sources->texts != NULL) {
         plans->texts = plans_own(plans, json_incref(sources->texts));
     } else {

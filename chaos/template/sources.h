@@ -18,6 +18,7 @@ struct table_sources {
     json_t *items;      /* TABLE=PATH */
     json_t *parameters; /* [REGION:]NAME=VALUE, or another form of parameters.h */
     uint64_t replicate; /* bits by ID: each table of one Region gets a replica in these Regions */
+    uint64_t stacks;    /* bits by ID: the `regions` of struct plan_functions */
     /* For files that came in a request: an object with the text of each path above. No file and no
      * variable of this process is then read, and a file that refers to one is refused. */
     json_t *texts;

@@ -27,6 +27,9 @@ bool parameters_check(struct table_plans *plans, bool all_read, struct buf *erro
 /* Gives each table of one Region a replica in these Regions (bits by ID), as a migration would. */
 bool sources_replicate(struct table_plans *plans, uint64_t regions, struct buf *error);
 
+/* Returns the cdk.out of a CDK project's folder, or what `sam build` has made of a template.yaml.
+ * Otherwise it returns the path itself. */
+const char *sources_prefer_built(struct table_plans *plans, const char *path);
 /* Appends how to get a file of tables from the project in this folder, if its kind is known. */
 void sources_advise_project(struct table_plans *plans, const char *folder, struct buf *error);
 

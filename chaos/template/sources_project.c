@@ -1,9 +1,11 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Knows the projects whose tables only their own tool can evaluate, and the next step for each. */
+/* Knows the projects that their own tool builds: where it puts the result, or else the next step.
+ */
 
 #include "chaos/template/sources_internal.h"
 
 #include <fnmatch.h>
+#include <sys/stat.h>
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/template/translate.h"
@@ -22,6 +24,26 @@ static const struct {
     {"*.tf", "this is a Terraform project: " TERRAFORM_WAY_ON},
     {"Pulumi.y*ml", "this is a Pulumi project, which Tidemark does not run: " DEPLOYED_WAY_ON},
 };
+
+const char *sources_prefer_built(struct table_plans *plans, const char *path)
+{
+    struct stat source, built;
+    if (sources_is_file(sources_join(plans, path, "cdk.json")) &&
+        cdk_is_folder(plans, sources_join(plans, path, "cdk.out")))
+        return sources_join(plans, path, "cdk.out");
+    if (fnmatch("*/template.@(yaml|yml|json)", path, FNM_EXTMATCH) != 0)
+        return path;
+    const char *folder =
+        bytes_copy_text(&plans->arena, bytes_make(path, (size_t)(strrchr(path, '/') + 1 - path)));
+    const char *of_sam = sources_join(plans, folder, ".aws-sam/build/template.yaml");
+    if (stat(path, &source) != 0 || stat(of_sam, &built) != 0)
+        return path;
+    if (built.st_mtime >= source.st_mtime)
+        return of_sam;
+    plans_note_at(plans, path, 1, "Resources",
+                  "it is newer than .aws-sam/build, so that build is not used: run `sam build`");
+    return path;
+}
 
 void sources_advise_project(struct table_plans *plans, const char *folder, struct buf *error)
 {

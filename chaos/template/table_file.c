@@ -11,6 +11,7 @@
 #include "chaos/scenario/fields.h"
 #include "chaos/template/banner.h"
 #include "chaos/template/definition.h"
+#include "chaos/template/functions.h"
 #include "chaos/template/resources.h"
 #include "chaos/template/route53_readers.h"
 #include "chaos/template/serverless.h"
@@ -159,6 +160,11 @@ static void read_template(struct reader *reader, struct template_scope *scope,
         reader_fail(reader, root, "AWS::Region: no AWS Region is named '%.64s'", region);
         return;
     }
+    if (scope->only_functions) {
+        resources_read(scope, reader->file);
+        functions_read_template(scope, reader->file);
+        return;
+    }
     plans->stack_regions |= UINT64_C(1) << scope->region;
     for (const struct node *at = parameters ? parameters->first : NULL; at; at = at->next)
         json_object_set_new(plans->used_parameters, at->key, json_true());
@@ -180,6 +186,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
     resources_read(scope, reader->file);
     unread_note_resources(scope, reader->file);
     route53_read_template(scope, reader->file);
+    functions_read_template(scope, reader->file);
 }
 
 static void read_service(struct reader *reader, struct template_scope *scope,
@@ -196,6 +203,26 @@ static void read_service(struct reader *reader, struct template_scope *scope,
     scope->of_service = false;
 }
 
+/* Reads the functions of a document that names no Region again, for each further Region. */
+static void read_further_stacks(struct reader *reader, const struct template_scope *first,
+                                const struct node *document,
+                                void (*read)(struct reader *, struct template_scope *,
+                                             const struct node *))
+{
+    struct table_plans *plans = first->plans;
+    for (uint16_t region = 1; region <= REGION_ID_MAX && reader->errors == 0; region++) {
+        struct template_scope scope = *first;
+        if (!(plans->functions.regions >> region & 1) || region == first->region)
+            continue;
+        scope.only_functions = true;
+        scope.root = NULL;
+        scope.region = region;
+        plans->stack_region = scope.given_region = region_id_name(region);
+        read(reader, &scope, document);
+    }
+    plans->stack_region = NULL;
+}
+
 /* Reads the document once for each Region of the user's AWS::Region. If that has several, a stack
  * of the CDK that has its own Region stays there. */
 static void read_stacks(struct reader *reader, struct template_scope *scope,
@@ -208,6 +235,8 @@ static void read_stacks(struct reader *reader, struct template_scope *scope,
     scope->given_region = several ? NULL : list;
     if (!several || scope->stack_region != NULL) {
         read(reader, scope, document);
+        if (list == NULL && scope->stack_region == NULL && functions_are_in(scope->root))
+            read_further_stacks(reader, scope, document, read);
         return;
     }
     uint32_t errors = reader->errors;

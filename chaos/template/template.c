@@ -419,6 +419,19 @@ bool template_evaluate(struct template_scope *scope, const struct node *node,
     return true;
 }
 
+bool template_find(struct template_scope *scope, const struct node *node, const char *path,
+                   const struct node **ret)
+{
+    while (template_evaluate(scope, node, ret)) {
+        if (*ret == NULL || *path == 0)
+            return true;
+        char *key cleanup(text_release) = xstrndup(path, strcspn(path, "."));
+        path += strlen(key) + (path[strlen(key)] == '.');
+        node = node_find_merged(*ret, key);
+    }
+    return false;
+}
+
 bool template_includes(struct template_scope *scope, const struct node *resource, bool *ret)
 {
     const struct node *name = node_find(resource, "Condition");

@@ -34,6 +34,7 @@ struct template_scope {
     const char *stack_region;  /* AWS::Region unless the user gives one; may be NULL */
     bool of_cdk, with_nested;  /* as in struct table_stack */
     bool of_service;           /* the Serverless Framework reads YAML 1.2, where `yes` is a text */
+    bool only_functions;       /* it reads a further stack, whose tables have their plans already */
     bool used_region;          /* AWS::Region has been evaluated since this was cleared */
     bool named_stack;          /* stack_name has been used */
     const char *stack_name;    /* AWS::StackName likewise */
@@ -52,6 +53,9 @@ struct template_scope {
  * NULL if the node is NULL, null or AWS::NoValue. False: `failed` and `reason` say why. */
 bool template_evaluate(struct template_scope *scope, const struct node *node,
                        const struct node **ret);
+/* The same for the value at a path such as "A.B" below the node, which may be NULL. */
+bool template_find(struct template_scope *scope, const struct node *node, const char *path,
+                   const struct node **ret);
 /* Whether a resource has no Condition, or one that holds. False as above. */
 bool template_includes(struct template_scope *scope, const struct node *resource, bool *ret);
 /* Whether a limit of the whole file has been reached. No value can be evaluated after that. */

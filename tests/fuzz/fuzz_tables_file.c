@@ -27,9 +27,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     plans_init(&plans, 1, NULL);
     input = bytes_make(data, size);
     plans.read_text = read_text;
-    plans.routes =
-        (struct plan_routes){.regions = 0xff << 1, .exports = plans_own(&plans, json_object())};
-    plans.routes.imports = plans.routes.exports;
+    plans.routes.regions = 0xff << 1;
+    plans.functions = (struct plan_functions){3 << 1, .stacks = plans_own(&plans, json_object()),
+                                              .with_routes = true};
+    plans.exports.earlier = plans.exports.found = plans_own(&plans, json_object());
     json_object_set_new(plans.parameters, "Given", json_string("a,b"));
     bool good = table_file_read(&plans, "fuzz", input, NULL, &error);
     check(good == (error.len == 0));

@@ -9,9 +9,9 @@
 #include "chaos/aws/kinesis/kinesis_internal.h"
 #include "chaos/base/text/text.h"
 #include "conflict/base/crc32c.h"
+#include "region/api/json/value_json.h"
 #include "region/table/destination.h"
 
-#define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 #define SHARD_FORMAT "shardId-%012u"
 
 enum {

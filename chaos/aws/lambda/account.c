@@ -274,7 +274,8 @@ void account_report(struct cluster *cluster, struct aws_span span, json_t *lines
                  AUDITS_MAX);
     else if (lambda->audit_count > 0)
         for (uint32_t i = 0; i < lambda->function_count; i++)
-            tell_uncounted(lambda, &lambda->functions[i], lines);
+            if (!lambda->functions[i].is_hosted) /* its template is read */
+                tell_uncounted(lambda, &lambda->functions[i], lines);
     cluster_each(process, cluster)
         if (aws_region_of(process) != NULL)
             mapping_status_tell(aws_region_of(process), true, lines);

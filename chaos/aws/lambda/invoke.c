@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 #include "chaos/aws/lambda/invoke.h"
 
+#include "chaos/aws/functions/function_hosts.h"
 #include "chaos/aws/lambda/lambda_internal.h"
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
@@ -17,6 +18,15 @@ static bool is_emulated(const struct function *function)
     return strstr(function->target.path, "/function/invocations") != NULL;
 }
 
+static void open_client(struct lambda *lambda, struct function *function,
+                        struct client_config config)
+{
+    config.connections_max = is_emulated(function) ? 1 : INVOKE_CONNECTIONS_MAX;
+    config.connections_reserved = 1;
+    config.answer_bytes_max = BATCHER_BYTES_MAX;
+    function->client = client_new(lambda->cluster->loop, &config);
+}
+
 static void connect_function(struct lambda *lambda, struct function *function)
 {
     const struct function_target *target = &function->target;
@@ -28,13 +38,26 @@ static void connect_function(struct lambda *lambda, struct function *function)
             return;
         }
     }
-    const struct client_config config = {.address = target->address,
-                                         .connections_max =
-                                             is_emulated(function) ? 1 : INVOKE_CONNECTIONS_MAX,
-                                         .connections_reserved = 1,
-                                         .sockets = sandbox_sockets(lambda->cluster->sandbox),
-                                         .answer_bytes_max = BATCHER_BYTES_MAX};
-    function->client = client_new(lambda->cluster->loop, &config);
+    open_client(lambda, function,
+                (struct client_config){.address = target->address,
+                                       .sockets = sandbox_sockets(lambda->cluster->sandbox)});
+}
+
+static json_t *callers_of(const struct region_process *region)
+{
+    return json_object_get(config_stack(region->cluster->config, region->id), "callers");
+}
+
+/* Adds the functions that the Region's host runs. */
+static void add_hosted(struct lambda *lambda, const struct region_process *region)
+{
+    json_each_member(name, caller, callers_of(region)) {
+        struct function *function = &lambda->functions[lambda->function_count++];
+        *function = (struct function){.target.region = region->id, .is_hosted = true};
+        snprintf(function->target.name, sizeof(function->target.name), "%s", name);
+        snprintf(function->target.path, sizeof(function->target.path), "/%s", name);
+        open_client(lambda, function, function_hosts_reach(region));
+    }
 }
 
 void invoke_open(struct lambda *lambda)
@@ -42,12 +65,19 @@ void invoke_open(struct lambda *lambda)
     struct buf error cleanup(buf_deinit) = {0};
     const char *list = lambda->cluster->config->functions;
     struct bytes rest = bytes_text(list != NULL ? list : ""), text;
+    size_t count = FUNCTIONS_MAX;
+    cluster_each(region, lambda->cluster)
+        count += json_object_size(callers_of(region));
+    lambda->functions = xcalloc(count, sizeof(*lambda->functions));
     while (rest.len > 0 && sigv4_take_until(&rest, ',', &text)) {
         check(lambda->function_count < FUNCTIONS_MAX);
         struct function *function = &lambda->functions[lambda->function_count++];
         if (function_read(text, &error, &function->target) && function->target.address[0] != 0)
             connect_function(lambda, function);
     }
+    cluster_each(region, lambda->cluster)
+        if (lambda->cluster->function_hosts != NULL)
+            add_hosted(lambda, region);
 }
 
 void invoke_close(struct lambda *lambda)
@@ -55,6 +85,7 @@ void invoke_close(struct lambda *lambda)
     for (uint32_t i = 0; i < lambda->function_count; i++)
         if (lambda->functions[i].client != NULL && !lambda->functions[i].shares_client)
             client_free(lambda->functions[i].client);
+    free(lambda->functions);
 }
 
 const char *invoke_qualified_name(const char *name)

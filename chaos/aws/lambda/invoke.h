@@ -2,7 +2,8 @@
 #ifndef AWS_LAMBDA_INVOKE_H
 #define AWS_LAMBDA_INVOKE_H
 
-/* Calls the functions of `--function` by Lambda's Invoke call. No other address is ever called. */
+/* Calls the functions of `--function`, and those that the cluster runs itself, by Lambda's Invoke
+ * call. No other address is ever called. */
 
 #include "chaos/aws/aws.h"
 #include "chaos/aws/lambda/batcher.h"
@@ -16,6 +17,7 @@ enum {
 struct function {
     struct function_target target;
     struct client *client; /* NULL for `none` */
+    bool is_hosted;        /* the cluster runs it, from a template */
     bool shares_client;    /* with an earlier function of the same URL */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* The service's row, and the life of its state. The first Region keeps the state of all. */
 
+#include "chaos/aws/functions/function_hosts.h"
 #include "chaos/aws/lambda/lambda_internal.h"
 
 static void **place_of(struct cluster *cluster)
@@ -46,8 +47,15 @@ static void close_lambda(struct cluster *cluster)
     free(steal_pointer(place_of(cluster)));
 }
 
+static void on_close(struct cluster *cluster)
+{
+    close_lambda(cluster);
+    function_hosts_close(cluster);
+}
+
 static void on_changed(struct aws_region *region, enum aws_change change)
 {
+    function_hosts_changed(region, change);
     if (change == AWS_RESET)
         close_lambda(region->cluster);
     left_out_changed(region, change);
@@ -78,7 +86,7 @@ const struct aws_service aws_lambda = {
     .operations = mapping_operations,
     .resources = mapping_resources,
     .resource_of = mapping_resource_of,
-    .close = close_lambda,
+    .close = on_close,
     .changed = on_changed,
     .observe = left_out_observe,
     .observe_region = audit_observe,

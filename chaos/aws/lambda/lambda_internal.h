@@ -26,7 +26,7 @@ extern const struct aws_kind lambda_mappings;
 
 struct lambda { /* one for the cluster */
     struct cluster *cluster;
-    struct function functions[FUNCTIONS_MAX];
+    struct function *functions;
     uint32_t function_count, audit_count;
     struct list triggers, audits, notices;
     json_t *notes;      /* of the newest discarded batches */

@@ -207,8 +207,8 @@ void check_of_triggers(struct check_finding *finding)
         if (function->gap != NULL)
             add_gap(finding, function->name, function->gap,
                     function->table == NULL
-                        ? "Name each function of your template in the cluster's `functions`, if "
-                          "only as NAME=none."
+                        ? "Define each function with its code in your template, or name it in the "
+                          "cluster's `functions`, if only as NAME=none."
                         : "Leave the triggers and the streams unchanged while the drill runs.");
     }
 }

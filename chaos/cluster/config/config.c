@@ -65,6 +65,7 @@ void config_deinit(struct config *config)
     config_clear_store_urls(config);
     buf_deinit(&config->users);
     json_decref(config->homes);
+    json_decref(config->stacks);
     json_decref(config->inputs);
     json_decref(config->service.mapping);
     arena_deinit(&config->service.arena);

@@ -51,6 +51,7 @@ struct config_service {
     struct service_settings settings; /* after config_read_service */
     struct arena arena;
     bool as_deployed; /* without a preset, it has the routing of the files, or else route53 */
+    bool is_needed;   /* without a command or URLs, it is the routes of the files */
     bool is_quiet;    /* config_read_service does not name the sources of the routing */
     bool has_port;
     uint16_t port; /* of the load balancer */
@@ -113,6 +114,7 @@ struct config {
     uint64_t file_keys;              /* a bit for each row of config_table that the file has */
     json_t *homes;                   /* rule sets by table (homes_file.h); owned; NULL: none */
     char *functions; /* texts of chaos/scenario/function.h, with commas between them; or NULL */
+    json_t *stacks;  /* the functions that it runs itself (chaos/template/functions.h); or NULL */
     struct text_list variables; /* NAME=VALUE, for the user's commands; a later one wins */
     struct table_sources sources;
     json_t *inputs;           /* the paths of the file and of the files that it names; owned */
@@ -186,19 +188,36 @@ bool config_parse_service(struct config *config, struct buf *error);
 /* config_file.c. All scalars become texts. */
 json_t *config_node_to_json(const struct node *node);
 
+/* ---- config_functions.c ---- */
+
+/* Sets config->stacks, and puts the triggers of a template without a Region into each Region. */
+bool config_read_functions(struct config *config, bool with_routes, struct buf *error);
+/* NULL: the Region has no stack. */
+json_t *config_stack(const struct config *config, uint16_t region);
+bool config_has_routes(const struct config *config, uint16_t region);
+/* Whether a trigger or an alarm of the Region calls a function that the cluster runs itself. */
+bool config_has_callers(const struct config *config, uint16_t region);
+/* Appends the first keys of the object, and the number of the others. */
+void config_list_names(json_t *names, struct buf *to);
+
 /* ---- config_routing.c ---- */
 
-struct routing_request {
+struct templates_request {
     const struct table_sources *sources;
     uint16_t region; /* the cluster's first */
     const struct accounts *accounts;
-    uint64_t regions;    /* all of them, as bits by ID */
-    const json_t *given; /* the keys of `service` that the user has set */
-    bool is_optional;    /* files without any routing give the preset route53 */
-    bool with_notes;     /* standard error gets the source of each value */
+    uint64_t regions;               /* all of them, as bits by ID */
+    const json_t *given;            /* the keys of `service` that the user has set */
+    bool is_optional;               /* files without any routing give the preset route53 */
+    bool with_notes;                /* standard error gets the source of each value */
+    bool of_functions, with_routes; /* it reads these, in place of the routing */
 };
+/* Reads the files again as long as a stack imports what the last reading has found anew. It
+ * initializes the plans, also if it fails. */
+bool config_read_templates(const struct templates_request *request, struct table_plans *plans,
+                           struct buf *error);
 /* Returns the keys that take the place of `preset: template`. NULL: `error` has the causes. */
-json_t *config_read_routing(const struct routing_request *request, struct buf *error);
+json_t *config_read_routing(const struct templates_request *request, struct buf *error);
 
 /* ---- config_store.c. An `error` of these never quotes a URL ---- */
 

@@ -11,32 +11,33 @@
 
 enum { READINGS_MAX = 3 }; /* a value may come through two exports */
 
-/* Reads the files again as long as a stack imports what the last reading has found anew. It
- * initializes the plans, also if it fails. */
-static bool read_routes(const struct routing_request *request, struct table_plans *plans,
-                        struct buf *error)
+bool config_read_templates(const struct templates_request *request, struct table_plans *plans,
+                           struct buf *error)
 {
     const struct table_sources sources = {.tables = request->sources->tables,
                                           .parameters = request->sources->parameters,
+                                          .stacks =
+                                              request->of_functions ? request->sources->stacks : 0,
                                           .piped = request->sources->piped};
-    json_t *imports cleanup(json_release) = json_object();
+    json_t *earlier cleanup(json_release) = json_object();
     for (uint32_t readings = 1;; readings++) {
         plans_init(plans, request->region, request->accounts);
-        plans->routes = (struct plan_routes){.regions = request->regions,
-                                             .places = json_object_get(request->given, "places"),
-                                             .imports = imports,
-                                             .exports = plans_own(plans, json_object())};
+        plans->exports = (struct plan_exports){earlier, .found = plans_own(plans, json_object())};
+        plans->routes.regions = request->regions;
+        plans->routes.places = json_object_get(request->given, "places");
+        plans->functions.stacks = request->of_functions ? plans_own(plans, json_object()) : NULL;
+        plans->functions.with_routes = request->with_routes;
         if (!sources_read(&sources, plans, error))
             return false;
-        if (!plans->routes.has_imports || json_equal(imports, plans->routes.exports) ||
-            !route53_routing_exists(plans) || readings == READINGS_MAX)
+        if (!plans->exports.are_imported || json_equal(earlier, plans->exports.found) ||
+            !(request->of_functions || route53_routing_exists(plans)) || readings == READINGS_MAX)
             return true;
-        json_object_update(imports, plans->routes.exports);
+        json_object_update(earlier, plans->exports.found);
         plans_deinit(plans);
     }
 }
 
-json_t *config_read_routing(const struct routing_request *request, struct buf *error)
+json_t *config_read_routing(const struct templates_request *request, struct buf *error)
 {
     if (request->sources->piped == NULL && sources_has_pipe(request->sources)) {
         buf_append_text(error, "routing: `template` reads the files of --tables twice, and a pipe "
@@ -45,7 +46,7 @@ json_t *config_read_routing(const struct routing_request *request, struct buf *e
     }
     struct buf report cleanup(buf_deinit) = {0};
     struct table_plans plans cleanup(plans_deinit);
-    if (!read_routes(request, &plans, error))
+    if (!config_read_templates(request, &plans, error))
         return NULL;
     json_t *settings = request->is_optional && !route53_routing_exists(&plans)
                            ? json_object()

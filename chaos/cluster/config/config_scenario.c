@@ -454,7 +454,7 @@ bool config_expand_routing(bool with_notes, struct buf *text, struct buf *error)
     uint64_t regions = 0;
     for (uint8_t i = 0; i < cluster->data_count; i++)
         regions |= UINT64_C(1) << cluster->region[i].id;
-    const struct routing_request request = {
+    const struct templates_request request = {
         &sources, cluster->region[0].id,   &cluster->accounts, regions,
         given,    .with_notes = with_notes};
     json_t *changes cleanup(json_release) =

@@ -130,9 +130,35 @@ bool config_parse_service(struct config *config, struct buf *error)
                         error, &service->settings);
 }
 
+/* Reads the functions of a drill, or of a service that is its template. A service without a command
+ * or URLs becomes that, if the files have routes. Users never go to a Region without routes. */
+static bool read_functions(struct config *config, struct buf *error)
+{
+    struct config_service *service = &config->service;
+    const bool is_named = json_has_text(service->mapping, "exec", SERVICE_OF_TEMPLATE);
+    const bool is_open = (service->is_needed || json_object_size(service->mapping) > 0) &&
+                         json_object_get(service->mapping, "exec") == NULL &&
+                         json_object_get(service->mapping, "urls") == NULL;
+    if (!is_named && !is_open && !service->as_deployed)
+        return true;
+    if (!config_read_functions(config, is_named || is_open, error))
+        return false;
+    json_t *off cleanup(json_release) = json_array();
+    for (uint32_t i = 0; i < config->region_count; i++)
+        if (!config_has_routes(config, config->regions[i]))
+            json_array_append_new(off, json_string(region_id_name(config->regions[i])));
+    if (json_array_size(off) == config->region_count)
+        return !is_named || text_fail(error, SERVICE_LACKS_ROUTES "\n");
+    if (json_array_size(off) > 0 && json_object_get(service->mapping, "off") == NULL)
+        json_object_set(service->mapping, "off", off);
+    return put(service->mapping, bytes_literal("exec"), SERVICE_OF_TEMPLATE, error);
+}
+
 bool config_read_service(struct config *config, struct buf *error)
 {
     struct config_service *service = &config->service;
+    if (!read_functions(config, error))
+        return false;
     const bool is_unset = service->as_deployed && json_object_size(service->mapping) > 0 &&
                           json_object_get(service->mapping, "preset") == NULL;
     if (is_unset)
@@ -153,9 +179,13 @@ bool config_read_service(struct config *config, struct buf *error)
         (is_unset ? json_object_get(service->mapping, "policy") != NULL
                   : service->settings.preset != SERVICE_TEMPLATE))
         return true;
-    const struct routing_request request = {
-        &config->sources, config->regions[0], &config->accounts, config_region_set(config),
-        service->mapping, is_unset,           !service->is_quiet};
+    const struct templates_request request = {&config->sources,
+                                              config->regions[0],
+                                              &config->accounts,
+                                              config_region_set(config),
+                                              service->mapping,
+                                              is_unset,
+                                              .with_notes = !service->is_quiet};
     return json_object_update_new(service->mapping, config_read_routing(&request, error)) == 0 &&
            config_parse_service(config, error);
 }

@@ -337,7 +337,11 @@ static void begin_evidence(const struct live_report_config *config, struct live_
     evidence->of_options = true;
     if (job->tables.count > 0)
         job->scenario.workload.tables = job->tables;
-    const char *functions = config->control->cluster->config->functions;
+    const struct cluster *cluster = config->control->cluster;
+    const char *functions = cluster->config->functions;
+    cluster_each(region, cluster)
+        functions =
+            config_has_callers(cluster->config, region->id) ? SERVICE_OF_TEMPLATE : functions;
     if (functions != NULL) /* the judge asks only whether there are any */
         job->scenario.cluster.functions =
             (struct scenario_texts){arena_copy(&evidence->arena, &functions, sizeof(functions)), 1};

@@ -106,6 +106,7 @@ struct comparison_plan {
     const char *thresholds;
     const char *commit; /* of git_describe_new; may be NULL */
     uint32_t repeat;
+    json_t *stacks; /* as in struct config; may be NULL */
 };
 
 /* Lists what was tested and assumed. It needs the rows and the settings. */

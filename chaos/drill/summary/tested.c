@@ -10,6 +10,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/mask.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/config/config.h"
 #include "chaos/run/run.h"
 #include "chaos/scenario/hosted_zone.h"
 #include "conflict/base/alloc.h"
@@ -68,7 +69,10 @@ static void append_starts(const struct mask *mask, struct scenario_texts texts, 
 
 static void append_service(const struct scenario *scenario, struct buf *to)
 {
-    append_command(scenario->service.exec, to);
+    if (scenario->service.of_template)
+        buf_append_text(to, "The routes of the template");
+    else
+        append_command(scenario->service.exec, to);
     for (uint8_t i = 0; i < SERVICE_REGIONS_MAX; i++)
         if (scenario->service.addresses[i] != NULL)
             buf_printf(to, "%s%s at %s", to->len > 0 ? "; " : "", scenario->cluster.region[i].name,
@@ -176,6 +180,31 @@ static void add_other_regions(struct comparison *comparison, const struct scenar
     }
 }
 
+/* Names each Region's functions, because a template without a Region is assumed to be in all. */
+static void add_functions(struct comparison *comparison, json_t *stacks)
+{
+    struct buf text cleanup(buf_deinit) = {0};
+    json_t *files cleanup(json_release) = json_object(),
+                  *untested cleanup(json_release) = json_object();
+    json_each_member(region, stack, stacks) {
+        if (json_object_size(json_object_get(stack, "functions")) == 0)
+            continue;
+        buf_printf(&text, "In %s: ", region);
+        config_list_names(json_object_get(stack, "functions"), &text);
+        buf_append_text(&text, ". ");
+        json_object_update(files, json_object_get(stack, "files"));
+        json_object_update(untested, json_object_get(stack, "untested"));
+    }
+    if (text.len > 0) {
+        buf_append_text(&text, "They are from ");
+        config_list_names(files, &text);
+        buf_append_u8(&text, '.');
+    }
+    add_line(comparison, "Functions", &text);
+    json_each_member(sentence, value, untested)
+        overview_add(&comparison->untested, "plain", "Not tested", sentence);
+}
+
 void comparison_add_tested(struct comparison *comparison, const struct comparison_plan *plan)
 {
     const struct scenario *scenario = plan->scenario;
@@ -186,6 +215,7 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
     add_other_regions(comparison, scenario);
     append_service(scenario, &text);
     add_line(comparison, "Service", &text);
+    add_functions(comparison, plan->stacks);
     append_command(scenario->workload.exec, &text);
     append_requests(scenario, &text);
     add_line(comparison, scenario->service.regions != 0 ? "Load" : "Program", &text);

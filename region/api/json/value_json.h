@@ -27,6 +27,7 @@ const char *attribute_name_problem(struct bytes name);
 /* Whether the message of one of the above is that a value has no type, or several. */
 bool value_problem_is_type(const char *problem);
 
+#define BASE64_DIGITS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/"
 /* The text must be valid base64. */
 struct bytes blob_from_text(struct arena *arena, struct bytes text);
 

@@ -19,11 +19,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 from unittest.mock import ANY
 
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK, main, wait_until
 from lib.processes import children_of, free_ports, is_running
 
 HANDLERS = f"{PROGRAMS}/handlers"
-PYTHON_PATH, NODE_COMMAND = f"{ROOT}/chaos/clients/python", f"{ROOT}/chaos/clients/node/lib/serve.js"
+PYTHON_PATH, NODE_COMMAND = f"{ROOT}/chaos/clients/python", f"{ROOT}/chaos/clients/node/bin/tidemark-lambda"
 DEFAULT, ORDER = "$default=probe.handler", "POST /orders/{id}=probe.handler"
 HEADERS = [("Content-Type", "application/json"), ("X-Twice", "1"), ("X-Twice", "2"), ("Cookie", "a=1; b=2")]
 TARGET = "/orders/a%20b?x=1&x=%C3%A9&empty="
@@ -44,7 +44,8 @@ class Served(unittest.TestCase):
     def launch(self, *words, **variables):
         self.folder, self.port = Path(self.enterContext(tempfile.TemporaryDirectory())), free_ports(1)
         self.log = self.folder / "log"
-        variables = {"PYTHONPATH": PYTHON_PATH, "PORT": str(self.port), "AWS_REGION": EUROPE, **variables}
+        variables = {"PYTHONPATH": PYTHON_PATH, "TIDEMARK_PROGRAMS": os.path.dirname(TIDEMARK), "PORT": str(self.port),
+                     "AWS_REGION": EUROPE, **variables}
         with open(self.log, "w") as log:
             self.process = self.enterContext(subprocess.Popen([*self.command, *words], cwd=self.handlers,
                                                               stderr=log, env={**os.environ, **variables}))
@@ -259,7 +260,7 @@ class Cases(Served):
 
     def test_refusals(self):
         for status, text, *words in (
-                (2, "required"), (2, "is no route", "/a=probe.handler"), (2, "is no route", "GET /{a+}/b=a.b"),
+                (2, "required"), (2, "'/a=", "/a=probe.handler"), (2, "'GET /{a+}/b", "GET /{a+}/b=a.b"),
                 (2, "twice", ORDER, ORDER), (2, "at most 30", "--timeout=31", ORDER), (2, "1.0", "--payload=3", ORDER),
                 (1, "Cannot load probe.absent", "GET /=probe.absent"), (1, "Cannot load a/b.c", "GET /=a/b.c")):
             self.launch(*words)
@@ -276,7 +277,7 @@ class Python(Cases):
         self.serve(DEFAULT)
         digits = "0.12345678901234567890123456789012345678"
         for result, response in {
-                f"[D('{digits}'), D('1.10'), D('1E+3'), D('-NaN')]": (200, f"[{digits}, 1.10, 1E+3, NaN]"),
+                f"[D('{digits}'), D('1.10'), D('1E+3')]": (200, f"[{digits}, 1.10, 1E+3]"),
                 "{b'a': b'b', 1: Pair(2, (3,)), None: 0.5}": (200, '{"a": "b", "1": {"a": 2, "b": [3]}, "null": 0.5}'),
                 "['é']": (200, '["é"]' if sys.version_info >= (3, 12) else r'["\u00e9"]'),
                 """b'{"statusCode": 201, "body": "raw"}'""": (201, "raw"), "b'[1,2]'": (200, "[1,2]"),
@@ -285,7 +286,8 @@ class Python(Cases):
             self.assertEqual((status, body.decode()), response)
         self.assertEqual(self.do("evaluate", f"{{'statusCode': 200, 'headers': {{'n': D('{digits}')}}}}")[2]["n"],
                          digits)
-        for result in "b'text'", r"[b'\xff']", "{1}", "{D(1): 1}", "bytearray()", "{'statusCode': 200, 'body': 0.5}":
+        for result in ("b'text'", r"[b'\xff']", "{1}", "{D(1): 1}", "bytearray()", "[D('-NaN')]",
+                       "{'statusCode': 200, 'body': 0.5}"):
             self.assertEqual(self.do("evaluate", result)[0], 500, result)
 
     def test_logs_have_the_request_id_and_the_contexts_text(self):

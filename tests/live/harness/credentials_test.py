@@ -257,7 +257,7 @@ class JavaScript(Helper):
 
     def test_lambda_handlers(self):
         self.write("handler.js", f"require('node:child_process').execSync('{note('handler')}');")
-        self.check_lambda("node", "node_modules/tidemark/lib/serve.js")
+        self.check_lambda("node_modules/tidemark/bin/tidemark-lambda")
 
 
 if __name__ == "__main__":

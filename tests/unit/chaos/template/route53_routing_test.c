@@ -49,7 +49,8 @@ static void read_files(const struct row *row, const json_t *given, json_t *impor
     plans_init(plans, usa, NULL);
     plans->routes =
         (struct plan_routes){UINT64_C(1) << usa | UINT64_C(1) << region_id_find(bytes_literal(EU)),
-                             json_object_get(given, "places"), imports, .exports = imports};
+                             .places = json_object_get(given, "places")};
+    plans->exports = (struct plan_exports){imports, .found = imports};
     if (!sources_read(&sources, plans, &error))
         fail_msg("%s: %s", row->text, buf_text(&error));
 }

@@ -10,40 +10,28 @@ const { clearTimeout, setTimeout } = require('node:timers');
 
 const FUNCTION_NAME = 'tidemark-handler';
 
-/** Returns the variables that describe a new process of the function. Its contexts repeat them. */
-function functionVariables() {
-  const day = new Date().toISOString().slice(0, 10).replaceAll('-', '/');
-  return {
-    AWS_LAMBDA_FUNCTION_NAME: FUNCTION_NAME,
-    AWS_LAMBDA_FUNCTION_VERSION: '$LATEST',
-    AWS_LAMBDA_FUNCTION_MEMORY_SIZE: '128',
-    AWS_LAMBDA_LOG_GROUP_NAME: `/aws/lambda/${FUNCTION_NAME}`,
-    AWS_LAMBDA_LOG_STREAM_NAME: `${day}/[$LATEST]${randomUUID().replaceAll('-', '')}`,
-  };
-}
-
 /**
  * @param {string} arn any ARN of the function's Region and account
  * @param {number} timeoutMs
- * @param {Record<string, string>} variables
  * @param {api.LambdaCallback} done
  * @returns {api.LambdaContext}
  */
-function contextOf(arn, timeoutMs, variables, done) {
+function contextOf(arn, timeoutMs, done) {
   const [, partition, , region, account] = arn.split(':');
+  const day = new Date().toISOString().slice(0, 10).replaceAll('-', '/');
   const deadline = performance.now() + timeoutMs;
   return {
-    functionName: variables.AWS_LAMBDA_FUNCTION_NAME,
-    functionVersion: variables.AWS_LAMBDA_FUNCTION_VERSION,
+    functionName: FUNCTION_NAME,
+    functionVersion: '$LATEST',
     invokedFunctionArn: `arn:${partition}:lambda:${region}:${account}:function:${FUNCTION_NAME}`,
-    memoryLimitInMB: variables.AWS_LAMBDA_FUNCTION_MEMORY_SIZE,
+    memoryLimitInMB: '128',
     awsRequestId: randomUUID(),
-    logGroupName: variables.AWS_LAMBDA_LOG_GROUP_NAME,
-    logStreamName: variables.AWS_LAMBDA_LOG_STREAM_NAME,
+    logGroupName: `/aws/lambda/${FUNCTION_NAME}`,
+    logStreamName: `${day}/[$LATEST]${randomUUID().replaceAll('-', '')}`,
     identity: undefined,
     clientContext: undefined,
     tenantId: undefined,
-    xRayTraceId: variables._X_AMZN_TRACE_ID,
+    xRayTraceId: undefined,
     callbackWaitsForEmptyEventLoop: true,
     getRemainingTimeInMillis: () => Math.max(0, Math.floor(deadline - performance.now())),
     done,
@@ -67,7 +55,7 @@ function invoke(handler, records, timeoutMs) {
     /** @type {api.LambdaCallback} */
     const callback = (error, result) => (error === undefined || error === null ? resolve(result) : reject(error));
     const event = JSON.parse(JSON.stringify({ Records: records }));
-    const context = contextOf(records[0].eventSourceARN, timeoutMs, functionVariables(), callback);
+    const context = contextOf(records[0].eventSourceARN, timeoutMs, callback);
     /** @type {any} */
     const result = handler(event, context, callback);
     if (typeof result?.then === 'function') result.then(resolve, reject);
@@ -75,4 +63,4 @@ function invoke(handler, records, timeoutMs) {
   }).finally(() => clearTimeout(timer));
 }
 
-module.exports = { FUNCTION_NAME, contextOf, functionVariables, invoke };
+module.exports = { invoke };

@@ -1,0 +1,5 @@
+tables: .
+health: /health
+drill:
+  requests: ['POST /orders {"id": "{id}"}']
+  rto: 10m

@@ -1,0 +1,5 @@
+tables: .
+health: /health
+drill:
+  requests: ['PUT /orders/{id}']
+  rto: 3m

@@ -1,0 +1,26 @@
+# The order service of the manual's example, for the Serverless Framework.
+service: orders
+provider:
+  name: aws
+  runtime: python3.11
+  environment:
+    TABLE: !Ref Orders
+functions:
+  placeOrder:
+    handler: src/handlers.place_order
+    events:
+      - httpApi: POST /orders
+  health:
+    handler: src/handlers.health
+    events:
+      - http: {method: get, path: health}
+resources:
+  Resources:
+    Orders:
+      Type: AWS::DynamoDB::GlobalTable
+      Properties:
+        BillingMode: PAY_PER_REQUEST
+        AttributeDefinitions: [{AttributeName: id, AttributeType: S}]
+        KeySchema: [{AttributeName: id, KeyType: HASH}]
+        StreamSpecification: {StreamViewType: NEW_AND_OLD_IMAGES}
+        Replicas: [{Region: us-east-1}, {Region: eu-west-1}]

@@ -37,6 +37,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `operations` (operations.py) times the judging of a million operations of users, and of ten million.
 `sender` (sender.py) sends 5,000 requests a second through the load balancer: Tidemark's own, and Vegeta's. It needs Go.
 `journeys` (sender.py) compares a step's processor time with a plain request's, and with Locust's (`.ci/sdks.sh sdks`).
+`functions` (functions.py) measures the processor time of a warm Lambda function's call.
 `tables` (tables.py) compares the processor time of loading 2,500 tables with that of 250.
 `capacity` (capacity.py) measures the units a second that a throttled table serves.
 `failover` (failover.py) measures the gap in writes after the death of a strong table's leader, beside etcd.
@@ -77,6 +78,7 @@ import dax
 import door
 import elections
 import failover
+import functions
 import game_day
 import growth
 import homes
@@ -384,6 +386,9 @@ class Bench:
     def journeys(self) -> list[Verdict]:
         return sender.measure_journeys(self.options.runs or RUNS, self.options.beside)
 
+    def functions(self) -> list[Verdict]:
+        return functions.measure(self.options.runs or RUNS, self.options.beside)
+
     def bulk(self) -> list[Verdict]:
         return bulk.bulk()
 
@@ -457,7 +462,7 @@ PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "do
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
          "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
-         "outages", "operations", "sender", "journeys")
+         "outages", "operations", "sender", "journeys", "functions")
 
 
 def read_options() -> argparse.Namespace:
@@ -485,7 +490,7 @@ def read_options() -> argparse.Namespace:
         parser.error("--only catchup, start, elections or instructions needs --beside BUILD")
     if options.beside:
         compare_builds = {"start", "explore", "narrowing", "narrowing-go", "unused", "elections", "queue",
-                          "instructions", *COST_PARTS, "game-day"}
+                          "instructions", *COST_PARTS, "game-day", "journeys", "functions"}
         if not compare_builds & set(options.parts):
             options.parts.append("beside")
         if not os.access(os.path.join(options.beside, "tidemark"), os.X_OK):

@@ -25,7 +25,7 @@ static void add_event(struct outcome *outcome, const char *event, enum gap_kind 
 static bool lists_all_writes(const struct outcome *outcome, const struct evidence_table *table)
 {
     const struct evidence *evidence = outcome->evidence;
-    if (evidence->tally.loaded || evidence->tally.restored || evidence->recent ||
+    if (evidence_has_loaded_items(evidence) || evidence->tally.restored || evidence->recent ||
         evidence->later_ns > 0 || table->final.began_with_items)
         return false;
     for (uint32_t i = 0; i < outcome->missing.count; i++)

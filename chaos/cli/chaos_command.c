@@ -40,7 +40,8 @@ struct arguments {
     const char *out;
     uint64_t seed, repeat, runs_max;
     struct share_place shard; /* count 0: not given */
-    bool has_repeat, keep_data, quiet, sandbox, of_drill;
+    bool has_repeat, keep_data, quiet, sandbox, of_drill, only_loads;
+    const char *loaded;
     char *allowed_ports;
     struct publish publish;
     struct import_options import;
@@ -110,6 +111,8 @@ static const struct option_row options[] = {
     {"sandbox", NULL, SANDBOX_HELP, MEMBER(sandbox)},
     {"allow-port", "[NAME:]PORT", SANDBOX_PORT_HELP, MEMBER(allowed_ports)},
     {SERIES_OPTION, NULL, "The run is one outage of a drill", MEMBER(of_drill), .hidden = true},
+    {SERIES_LOAD_OPTION, NULL, "The run only loads the items of a drill", MEMBER(only_loads), .hidden = true},
+    {SERIES_LOADED_OPTION, "DIR", "The data of that run", MEMBER(loaded), .hidden = true},
     {"keep-data", NULL, "Keep the data of the Regions, in DIR/data", MEMBER(keep_data),
      .letter = 'k'},
     {"max-runs", "N",
@@ -283,6 +286,8 @@ static enum outcome_exit run_one(const struct arguments *arguments, uint64_t num
                                     .home = out != NULL ? out : directory,
                                     .directory = directory,
                                     .of_options = arguments->of_drill,
+                                    .only_loads = arguments->only_loads,
+                                    .loaded = arguments->loaded,
                                     .keep_data = arguments->keep_data,
                                     .quiet = arguments->quiet,
                                     .publish = {arguments->publish.title,

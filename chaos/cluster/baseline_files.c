@@ -311,6 +311,16 @@ bool baseline_files_copy_store(const char *from, const char *to)
     return target >= 0 && each_entry(&(struct file_pass){0}, source, target, mirror_store_entry);
 }
 
+bool baseline_files_copy_region(const char *from, const char *to, const char *region)
+{
+    struct file_pass pass = {0};
+    char *epoch cleanup(text_release) = text_new("%s.epoch", region);
+    int source cleanup(file_close) = open_directory(AT_FDCWD, from);
+    int target cleanup(file_close) = open_directory(AT_FDCWD, to);
+    return source >= 0 && target >= 0 && mirror_store(&pass, source, target, region) &&
+           mirror_file(&pass, source, target, epoch);
+}
+
 /* ---- Syncing ---- */
 
 static bool sync_tree(struct file_pass *pass, int parent, int unused, const char *name)

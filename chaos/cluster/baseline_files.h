@@ -52,6 +52,8 @@ bool baseline_files_restore(struct baseline_files *files, struct buf *error);
 void baseline_files_release(struct baseline_files *files, struct loop *loop);
 /* Mirrors one store into a new directory, as a take does. False: errno says why. */
 bool baseline_files_copy_store(const char *from, const char *to);
+/* Likewise with its epoch file, from one data directory to another. */
+bool baseline_files_copy_region(const char *from, const char *to, const char *region);
 /* Returns how many removed files may be kept open. */
 uint32_t baseline_files_open_max(void);
 /* Removes the baselines, unless the mark is there. */

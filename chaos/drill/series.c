@@ -55,6 +55,7 @@ struct job {
 struct series {
     const struct series_options *options;
     struct job *jobs; /* all outages with the first seed, then with the next */
+    struct job load;  /* of the items, before the others; `finished` if it has succeeded */
     uint32_t count, started, running;
     bool interrupted;
     bool futile; /* a run has failed before its outage, as the later ones would */
@@ -177,6 +178,8 @@ static bool prepare(const struct job *job, const char *scenario, struct buf *err
     return output_guard_mark(job->folder, error);
 }
 
+static void on_loaded(void *context, int code, int signal);
+
 static bool start(struct job *job, struct buf *error)
 {
     struct series *series = job->series;
@@ -191,13 +194,18 @@ static bool start(struct job *job, struct buf *error)
     text_list_add(&words, "--title=%s: %s", job->outage->name, job->outage->about);
     if (series->options->publish.no_values)
         text_list_extend(&words, "--no-values", NULL);
+    if (job == &series->load)
+        text_list_extend(&words, "--" SERIES_LOAD_OPTION, "--keep-data", NULL);
+    else if (series->load.finished)
+        text_list_add(&words, "--" SERIES_LOADED_OPTION "=%s/" OUTPUT_DATA, series->load.folder);
     text_list_extend(&words, "--", scenario, NULL);
     named_values_hand_over(series->options->values, &environment);
     int log cleanup(file_close) = open(job->log, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
     if (log >= 0)
         job->process = process_start(
             &series->loop, words.at, (const char *const *)environment.at,
-            &(struct process_events){on_serving, on_exited, job, .errors = log, .line = on_line});
+            &(struct process_events){on_serving, job == &series->load ? on_loaded : on_exited, job,
+                                     .errors = job == &series->load ? 0 : log, .line = on_line});
     return job->process != NULL ||
            text_fail(error, "the run in %s can't be started: %s", job->folder, strerror(errno));
 }
@@ -253,21 +261,20 @@ static void on_signal(void *context, int number)
     if (!series->interrupted)
         tell(series, "stopping", "the finished rows are kept; press Ctrl-C again to stop at once");
     series->interrupted = true;
+    if (series->load.process != NULL)
+        process_signal(series->load.process, number);
     for (uint32_t i = 0; i < series->started; i++)
         if (series->jobs[i].process != NULL)
             process_signal(series->jobs[i].process, number);
 }
 
-static void run_jobs(struct series *series)
+static void begin_outages(struct series *series)
 {
     const struct series_options *options = series->options;
     const uint32_t jobs = options->jobs > 0 ? options->jobs : DRILL_OUTAGE_COUNT;
     uint32_t rounds = (series->count + jobs - 1) / jobs;
-    loop_init(&series->loop);
-    signals_init(&series->signals, &series->loop, on_signal, series);
-    check(uv_timer_init(&series->loop.uv, &series->timer) == 0);
+    series->began_ns = uv_hrtime();
     uv_timer_start(&series->timer, on_timer, PROGRESS_MS, PROGRESS_MS);
-    check(uv_timer_init(&series->loop.uv, &series->room_timer) == 0);
     if (options->jobs == 0) {
         room_init(&series->room);
         uv_timer_start(&series->room_timer, on_room_timer, LOOK_MS, LOOK_MS);
@@ -279,7 +286,34 @@ static void run_jobs(struct series *series)
                     : text_phrase("%u at a time", rounds > 1 ? jobs : series->count).text,
                 length_text(options->run_ns * rounds).text);
     start_jobs(series);
-    if (series->running > 0)
+}
+
+/* After a failure, the first run loads the items itself, and so reports the cause in its row. */
+static void on_loaded(void *context, int code, int signal)
+{
+    struct job *load = context;
+    struct series *series = load->series;
+    load->process = NULL;
+    load->finished = signal == 0 && code == OUTCOME_PASS;
+    if (!series->interrupted)
+        begin_outages(series);
+    if (series->running == 0)
+        loop_stop(&series->loop);
+}
+
+static void run_jobs(struct series *series)
+{
+    const struct series_options *options = series->options;
+    const bool shares_items = options->scenario->cluster.items.count > 0 && series->count > 1;
+    loop_init(&series->loop);
+    signals_init(&series->signals, &series->loop, on_signal, series);
+    check(uv_timer_init(&series->loop.uv, &series->timer) == 0);
+    check(uv_timer_init(&series->loop.uv, &series->room_timer) == 0);
+    if (!shares_items)
+        begin_outages(series);
+    else if (start(&series->load, series->error) && !options->quiet)
+        fputs("Loading the items, once for all runs.\n", stderr);
+    if (series->running > 0 || series->load.process != NULL)
         loop_run(&series->loop);
     if (!options->quiet)
         fputc('\n', stderr);
@@ -401,6 +435,9 @@ static enum outcome_exit run_all(const struct series_options *options, struct bu
         job->folder = text_new("%s/%s", options->directory, job->name.text);
         job->log = text_new("%s/run.log", job->folder);
     }
+    series.load = (struct job){&series, options->outages[0], options->seed,
+                               .folder = text_new("%s/" OUTPUT_DATA "/load", options->directory)};
+    series.load.log = text_new("%s/run.log", series.load.folder);
     if (clear_earlier(&series, error)) {
         run_jobs(&series);
         exit = report(&series, commit);
@@ -412,6 +449,8 @@ static enum outcome_exit run_all(const struct series_options *options, struct bu
         free(series.jobs[i].log);
     }
     free(series.jobs);
+    free(series.load.folder);
+    free(series.load.log);
     json_decref(series.causes);
     return exit;
 }

@@ -8,7 +8,9 @@
 #include "chaos/drill/summary/comparison.h"
 #include "chaos/run/campaign/publish.h"
 
-#define SERIES_OPTION "drill-row" /* of `chaos run`: the thresholds were typed as options */
+#define SERIES_OPTION "drill-row"       /* of `chaos run`: the thresholds were typed as options */
+#define SERIES_LOAD_OPTION "drill-load" /* likewise: `only_loads` and `loaded` of run.h */
+#define SERIES_LOADED_OPTION "drill-loaded"
 enum { SERIES_JOBS_MAX = 64 };
 
 struct series_options {

@@ -17,6 +17,7 @@
 #include "chaos/base/os/terminal.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text.h"
+#include "chaos/cluster/baseline_files.h"
 #include "chaos/fault/undo.h"
 #include "conflict/base/alloc.h"
 
@@ -168,10 +169,14 @@ bool output_open(struct output *output, const char *home, const char *directory,
            name_holder(output, error) && make_directories(output->data, error);
 }
 
-bool output_make_data(struct output *output, const char *region, struct buf *error)
+bool output_make_data(struct output *output, const char *region, const char *from,
+                      struct buf *error)
 {
     char *path cleanup(text_release) = text_new("%s/%s", output->data, region);
-    return make_directories(path, error);
+    if (from == NULL)
+        return make_directories(path, error);
+    return baseline_files_copy_region(from, output->data, region) ||
+           text_fail(error, "the loaded tables can't be copied to %s: %s", path, strerror(errno));
 }
 
 static bool is_named(const struct output *output)

@@ -32,8 +32,9 @@ bool output_open(struct output *output, const char *home, const char *directory,
                  enum output_kind kind, const char *scenario, struct buf *error);
 /* Clears away what a killed run has left in `home`. A run that goes on there is not disturbed. */
 void output_recover(const char *home);
-/* Directories for the data of these Regions. */
-bool output_make_data(struct output *output, const char *region, struct buf *error);
+/* Makes the Region's store: empty, or else as it is in the data directory `from`. */
+bool output_make_data(struct output *output, const char *region, const char *from,
+                      struct buf *error);
 /* The Regions' data is not needed any more, and its room may be. Ends what still bears the mark. */
 void output_drop_data(struct output *output);
 void output_close(struct output *output, bool keep_data);

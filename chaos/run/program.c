@@ -20,7 +20,7 @@ enum { SILENCE_S = 10 };
 
 bool program_keep_journal(struct run *run, struct buf *error)
 {
-    if (!run_has_program(run))
+    if (!run_has_program(run) || run->options->only_loads)
         return true;
     const struct scenario_texts *tables = &run->scenario->workload.tables;
     bool detailed = run->scenario->stop_if.count > 0 || /* only details show a throttled batch */

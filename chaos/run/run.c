@@ -191,7 +191,9 @@ static bool configure(struct run *run, struct buf *error)
     if (run->scenario->homes != NULL)
         to->homes = json_loads(run->scenario->homes, 0, NULL);
     to->copies = scenario_has_copies(from);
-    to->durability = from->durability == SCENARIO_FSYNC ? DURABILITY_FSYNC : DURABILITY_OS;
+    to->durability = from->durability == SCENARIO_FSYNC && !run->options->only_loads
+                         ? DURABILITY_FSYNC
+                         : DURABILITY_OS;
     to->capacity = scenario_capacity_name(from->capacity);
     to->clock = from->clock == SCENARIO_HYBRID ? CLOCK_HYBRID : CLOCK_WALL;
     return config_set(to, "port", "0", error) && config_set(to, "control", "127.0.0.1:0", error) &&
@@ -214,7 +216,7 @@ static bool open_cluster(struct run *run, struct buf *error)
     if (run->cluster.log_fd < 0)
         return text_fail(error, "%s can't be written: %s", path, strerror(errno));
     cluster_each(region, &run->cluster)
-        if (!output_make_data(&run->output, region->name, error))
+        if (!output_make_data(&run->output, region->name, run->options->loaded, error))
             return false;
     struct address address = run->cluster.regions[0].address;
     address.port = 0;
@@ -509,7 +511,10 @@ enum outcome_exit run_scenario(const struct run_options *options)
         setup_command_remove_log(run);
         user_check_remove_log(run);
         live(run);
-        conclude(run);
+        if (options->only_loads)
+            run->outcome.exit = run->failed ? OUTCOME_HARNESS : OUTCOME_PASS;
+        else
+            conclude(run);
         exit_code = run->outcome.exit;
     }
     output_close(&run->output, options->keep_data);

@@ -33,6 +33,9 @@ struct run_options {
     bool keep_data;        /* of the Regions, in directory/data */
     bool quiet;            /* print no progress */
     bool of_options;       /* as in struct evidence */
+    /* It ends once the items are in their tables, and writes no report. For `keep_data`. */
+    bool only_loads;
+    const char *loaded; /* the data of such a run, which this one goes on with; may be NULL */
     struct publish publish;
     /* May be NULL. It gets every outcome, after the verdict is printed. */
     void (*observe)(void *context, const struct outcome *outcome);

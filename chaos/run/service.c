@@ -130,6 +130,9 @@ bool service_configure(struct run *run, struct buf *error)
     run->config.service.settings.host =
         request_find_host(&run->scenario->workload, &run->config.service.arena);
     run->plans.throttles = cluster->capacity != SCENARIO_CAPACITY_OFF;
+    run->plans.part = run->options->only_loads       ? PLANS_UP_TO_ITEMS
+                      : run->options->loaded != NULL ? PLANS_AFTER_ITEMS
+                                                     : PLANS_WHOLE;
     list(&cluster->tables, &sources->tables);
     list(&cluster->items, &sources->items);
     list(&cluster->parameters, &sources->parameters);
@@ -199,6 +202,8 @@ static void on_loaded(void *context, const char *error)
         lambda_keep_mappings(&run->cluster);
     if (error != NULL)
         run_fail(run, "the tables could not be made: %.*s", (int)strcspn(error, "\n"), error);
+    else if (run->options->only_loads)
+        stage_enter(run, STAGE_END);
     else if (run->scenario->setup != NULL)
         setup_command_begin(run);
     else

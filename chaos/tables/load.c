@@ -24,12 +24,14 @@ void load_finish(struct table_load *load, const char *error)
     load->done(load->context, error);
 }
 
+/* A replica of another account's table needs its source's policy, which comes after the items. */
 static void begin_job(struct load_job *job)
 {
+    const bool is_later = job->load->plans->part == PLANS_UP_TO_ITEMS && plan_joins(job->plan);
     job_advance(job, 0);
     if (!job->load->building)
         survey(job);
-    else if (job->finding != JOB_KEPT)
+    else if (job->finding != JOB_KEPT && !is_later)
         job_build(job);
     else
         job_end(job);
@@ -64,7 +66,10 @@ static void begin_jobs(struct table_load *load)
     load->beginning = true;
     while (!load->over) {
         if (load->ended == count && load->building) {
-            load_make_resources(load);
+            if (load->plans->part == PLANS_UP_TO_ITEMS)
+                load_finish(load, NULL);
+            else
+                load_make_resources(load);
             break;
         }
         if (load->ended == count) {

@@ -117,7 +117,9 @@ static void on_converged(void *context, const struct caller_reply *reply)
     json_t *lacking = json_object_get(reply->json, "lacking");
     if (!job_heard(job, reply))
         return;
-    if (json_get_flag(reply->json, "converged")) {
+    if (json_get_flag(reply->json, "converged") && job->load->plans->part == PLANS_UP_TO_ITEMS) {
+        job_end(job);
+    } else if (json_get_flag(reply->json, "converged")) {
         job_attach_policies(job);
     } else if (json_array_size(lacking) > 0 && !json_equal(lacking, job->seen)) {
         json_decref(job->seen);
@@ -147,7 +149,9 @@ static void next_region(struct load_job *job)
 {
     bool last = job->replica + 1 == job->plan->replica_count;
     job_advance(job, last ? 0 : job->replica + 1);
-    if (last)
+    if (last && job->load->plans->part == PLANS_AFTER_ITEMS)
+        converge(job);
+    else if (last)
         job_write_items(job, converge);
     else
         settle(job);

@@ -126,6 +126,9 @@ struct plan_exports {
     bool are_imported;
 };
 
+/* A drill loads its items once, and each of its runs finishes that load on a copy of the stores. */
+enum plans_part { PLANS_WHOLE, PLANS_UP_TO_ITEMS, PLANS_AFTER_ITEMS };
+
 struct table_plans {
     struct arena arena; /* owns the plans and all that they point to */
     struct table_plan *first, *last;
@@ -144,6 +147,7 @@ struct table_plans {
     /* The tables are for a run that throttles. Units that a template leaves out are then AWS's
      * maximum, so that no result depends on a number that we made up. */
     bool throttles;
+    enum plans_part part; /* that a load carries out */
     /* While a template is read for one of several Regions: that Region. Notes then name it. */
     const char *stack_region;
     struct buf notes; /* lines for the user: what was left out or changed */

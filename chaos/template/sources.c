@@ -459,6 +459,6 @@ bool sources_read(const struct table_sources *sources, struct table_plans *plans
     for (size_t i = 0; i < json_array_size(sources->items); i++)
         good &= assign_items(plans, text_at(sources->items, i), error);
     for (struct table_plan *plan = plans->first; plan != NULL; plan = plan->next)
-        good &= check_items(plans, plan, error);
+        good &= plans->part == PLANS_AFTER_ITEMS || check_items(plans, plan, error);
     return good;
 }

@@ -33,7 +33,7 @@ million items, which takes a quarter of an hour and 2 GB of disk.
 `explore` (search.py) times the runs of a search beside the program alone.
 `narrowing` (search.py) times the search of a suite with three bugs, beside the suite alone.
 `narrowing-go` (search.py) does that for one Go package of 100 tests.
-`outages` (outages.py) times a drill of eight outages at once, beside the longest alone.
+`outages` (outages.py) times a drill of eight outages at once, beside the longest alone. `seeded` adds a million items.
 `operations` (operations.py) times the judging of a million operations of users, and of ten million.
 `sender` (sender.py) sends 5,000 requests a second through the load balancer: Tidemark's own, and Vegeta's. It needs Go.
 `journeys` (sender.py) compares a step's processor time with a plain request's, and with Locust's (`.ci/sdks.sh sdks`).
@@ -386,6 +386,9 @@ class Bench:
     def journeys(self) -> list[Verdict]:
         return sender.measure_journeys(self.options.runs or RUNS, self.options.beside)
 
+    def seeded(self) -> list[Verdict]:
+        return outages.measure_seeded()
+
     def functions(self) -> list[Verdict]:
         return functions.measure(self.options.runs or RUNS, self.options.beside)
 
@@ -462,7 +465,7 @@ PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "do
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
          "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
-         "outages", "operations", "sender", "journeys", "functions")
+         "outages", "operations", "sender", "journeys", "functions", "seeded")
 
 
 def read_options() -> argparse.Namespace:

@@ -152,6 +152,7 @@ live_test(harness/stacks asan)
 live_test(verdicts/item features asan RUN verdicts/item Command)
 live_test(verdicts/item_console asan RUN verdicts/item Console)
 live_test(verdicts/seeded_losses asan)
+live_test(verdicts/seeded_drills asan)
 live_test(verdicts/cut_runs features asan RUN verdicts/cut_runs Damaged Live)
 live_test(verdicts/cut_runs_saved features release RUN verdicts/cut_runs Saved)
 foreach(name clients/libraries dynamodb/door_crowds dynamodb/ranges dynamodb/read_delay faults/request_regions

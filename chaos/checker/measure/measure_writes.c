@@ -45,7 +45,7 @@ bool measure_saw_no_write(const struct outcome *outcome)
 static bool regions_took_writes(const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
-    if (evidence->tally.loaded)
+    if (evidence_has_loaded_items(evidence))
         return evidence->direct_writes > 0;
     for (uint32_t i = 0; i < evidence->scan_count; i++)
         if (evidence->scans[i].count > 0)

@@ -174,6 +174,11 @@ bool evidence_missed_rate(const struct evidence *evidence)
     return evidence->requests_late > evidence->requests_due / 10;
 }
 
+bool evidence_has_loaded_items(const struct evidence *evidence)
+{
+    return evidence->tally.loaded || evidence->scenario->cluster.items.count > 0;
+}
+
 bool evidence_fell_short(const struct evidence *evidence)
 {
     return (double)evidence->begun_per_s < 0.9 * (double)evidence->asked_per_s;

@@ -428,6 +428,8 @@ uint64_t evidence_cut_ns(const struct evidence *evidence);
 bool evidence_fell_short(const struct evidence *evidence);
 /* Whether Tidemark has sent over a tenth of the workload's requests late, or not at all. */
 bool evidence_missed_rate(const struct evidence *evidence);
+/* Whether files have filled tables. The journal lacks the load that a drill's runs share. */
+bool evidence_has_loaded_items(const struct evidence *evidence);
 /* A new one, zeroed; it does not move. NULL: there are SCENARIO_FAULTS_MAX. */
 struct evidence_fault *evidence_fault(struct evidence *evidence);
 /* Appends its target and its scope. */

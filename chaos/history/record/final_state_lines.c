@@ -239,7 +239,27 @@ static void write_absence(struct saved_sink *sink, const struct final_absence *f
     }
 }
 
-static void write_table(struct saved_sink *sink, enum kind kind, const struct evidence_table *table)
+/* Leaves out the loaded items that no request has named, because the judge never looks at them. */
+static void write_items(struct saved_sink *sink, const struct evidence *evidence,
+                        const struct evidence_table *table)
+{
+    const struct versions *versions =
+        evidence_has_loaded_items(evidence) ? evidence->versions : NULL;
+    uint32_t number = 0;
+    for (uint32_t i = 1; versions != NULL && i < versions->table_count; i++)
+        number = strcmp(versions->tables[i].id, table->id) == 0 ? i : number;
+    for (uint32_t i = 0; i < table->final.item_count; i++) {
+        const struct final_item *item = &table->final.items[i];
+        if (number != 0 && versions_find_item(versions, number, bytes_text(item->key)) == 0)
+            continue;
+        write_member("key", item->key, begin_line(sink, ITEM, item));
+        write_version(item_version, item->version, &sink->to);
+        saved_line_end(sink);
+    }
+}
+
+static void write_table(struct saved_sink *sink, enum kind kind, const struct evidence *evidence,
+                        const struct evidence_table *table)
 {
     const struct final_state *final = &table->final;
     struct buf *to = begin_line(sink, kind, table);
@@ -259,12 +279,7 @@ static void write_table(struct saved_sink *sink, enum kind kind, const struct ev
     }
     for (uint32_t i = 0; i < final->absence_count; i++)
         write_absence(sink, &final->absences[i]);
-    for (uint32_t i = 0; i < final->item_count; i++) {
-        begin_line(sink, ITEM, &final->items[i]);
-        write_member("key", final->items[i].key, to);
-        write_version(item_version, final->items[i].version, to);
-        saved_line_end(sink);
-    }
+    write_items(sink, evidence, table);
 }
 
 void final_lines_write(const struct evidence *evidence, struct saved_sink *sink)
@@ -281,9 +296,9 @@ void final_lines_write(const struct evidence *evidence, struct saved_sink *sink)
         saved_line_end(sink);
     }
     for (uint32_t i = 0; i < evidence->unjudged.table_count; i++)
-        write_table(sink, UNJUDGED, &evidence->unjudged.tables[i]);
+        write_table(sink, UNJUDGED, evidence, &evidence->unjudged.tables[i]);
     for (uint32_t i = 0; i < evidence->table_count; i++)
-        write_table(sink, TABLE, &evidence->tables[i]);
+        write_table(sink, TABLE, evidence, &evidence->tables[i]);
 }
 
 /* ---- Reading ---- */

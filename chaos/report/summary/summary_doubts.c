@@ -158,8 +158,9 @@ static json_t *explain_no_write(struct summary *summary)
         return explain_journal(summary, tally, NULL);
     if (measure_bypassed_door(outcome)) /* after a loss the log numbers are only a lower bound */
         return note_add(summary, NOTE_ALL_DIRECT,
-                        evidence->disk_loss_count == 0 && !tally->loaded ? evidence->logged_writes
-                                                                         : 0);
+                        evidence->disk_loss_count == 0 && !evidence_has_loaded_items(evidence)
+                            ? evidence->logged_writes
+                            : 0);
     if (tally->requests == 0)
         return note_add(summary, NOTE_NO_REQUEST, evidence->recent);
     if (tally->refusal[0] != 0 && !measure_only_reads(outcome))

@@ -28,7 +28,7 @@ class Applications(Application):
         folder = self.copy(APPLICATIONS / "go")
         built = folder / ".aws-sam/build"
         (built / "Service").mkdir(parents=True)
-        shutil.copy(folder / "built.yaml", built / "template.yaml")
+        shutil.move(folder / "built.yaml", built / "template.yaml")
         shutil.move(*compile_go(APPLICATIONS / "go", folder), built / "Service/bootstrap")
         self.check_failover(folder)
 

@@ -16,7 +16,8 @@ static bool is_like(const char *key, const char *pattern)
     return fnmatch(pattern, key, FNM_EXTMATCH) == 0;
 }
 
-/* Each parameter of the path becomes {id}. */
+/* Each parameter of the path becomes {id}. That is new in each request, so a request that needs an
+ * existing item is only a comment. */
 static void write_request(const char *key, struct buf *to)
 {
     struct buf line cleanup(buf_deinit) = {0};
@@ -31,8 +32,13 @@ static void write_request(const char *key, struct buf *to)
             buf_append(&line, *at == '\'' ? "''" : at, *at == '\'' ? 2 : 1);
         at = end != NULL ? end : at;
     }
-    buf_printf(to, "    - '%s%s'\n", buf_text(&line),
-               is_like(key, "P*") ? " {\"id\": \"{id}\"}" : "");
+    const bool creates = is_like(key, "@(POST|PUT) *");
+    if (creates || strchr(key, '{') == NULL)
+        buf_printf(to, "    - '%s%s'\n", buf_text(&line),
+                   is_like(key, "P*") ? " {\"id\": \"{id}\"}" : "");
+    else
+        buf_printf(to, "    # - '%s' needs an item that exists: name one, or write a journey\n",
+                   buf_text(&line));
 }
 
 bool drill_suggest_file(void)

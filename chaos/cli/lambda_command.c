@@ -28,7 +28,8 @@ struct lambda_arguments {
 // clang-format off
 #define MEMBER(member) OPTION_MEMBER(struct lambda_arguments, member)
 static const struct option_row options[] = {
-    {"payload", "VERSION", "1.0 for a REST API, 2.0 for an HTTP API (default: 2.0)", MEMBER(payload)},
+    {"payload", "VERSION", "1.0 for a REST API, 2.0 for an HTTP API (default: 2.0)",
+     MEMBER(payload)},
     {"timeout", "SECONDS", "The timeout of each function (default: 3)", MEMBER(timeout)},
     {"concurrency", "N", "The most processes for each handler (default: 32)", MEMBER(concurrency),
      .low = 1, .high = FUNCTION_CALLS_MAX, .initial = 32},

@@ -1024,6 +1024,8 @@ NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "No operation had an id, so dropped and
 NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark could not move {names} to another "
      "Region at each step, because no failback had both Regions serving.",
      "Let your users return to the Region before the run ends.")
+NOTE(FUNCTIONS_UNTESTED, PHRASE, UNTESTED, "", "No change of a table reached {names}.",
+     "Check the trigger's filter, or add a request whose write passes it.")
 NOTE(CONNECTS_UNTESTED, PHRASE, UNTESTED, "",
      "Connection errors were not tested: the program used Tidemark's single endpoint for all "
      "Regions, which stays up in an outage.",

@@ -96,6 +96,7 @@ static struct engine_replicas observe_replicas(struct run *run)
     uint64_t since_ns = run->engine.settled_ns != 0 ? run->engine.settled_ns : run->loop.mono_ns;
     if (run->stage != STAGE_SETTLE)
         return replicas;
+    lambda_end_windows(&run->cluster);
     replicas.stuck = has_keyless_replica(run);
     replicas.counting_losses = !console_feed_losses(run);
     replicas.consumers_behind =

@@ -115,6 +115,8 @@ struct plan_functions {
     uint64_t replicated; /* where a table of one Region is about to get replicas */
     json_t *stacks;      /* NULL: the functions are not kept */
     bool with_routes;
+    const char *stale_build,
+        *staleness; /* a build that is older than its sources, and a clause on that; or NULL */
     uint32_t steps;
 };
 

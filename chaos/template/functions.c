@@ -206,6 +206,10 @@ static void read_function(struct function_stack *stack, const struct node *resou
     if (json_object_get(all, function.name) != NULL)
         refuse(&function, "another stack of its Region has a function of that name; give one of "
                           "them a FunctionName, or name only one file in `tables`");
+    const struct plan_functions *of_plans = &stack->scope.plans->functions;
+    if (of_plans->stale_build != NULL &&
+        bytes_starts_with(bytes_text(stack->file), bytes_text(of_plans->stale_build)))
+        refuse(&function, of_plans->staleness);
     read_code(&function);
     read_settings(&function);
     read_variables(&function);

@@ -14,7 +14,7 @@
 #include "conflict/region_id.h"
 #include "region/api/api.h"
 
-#define GIVE_IT ": give it with --parameters %.80s=VALUE"
+#define GIVE_IT ": give it with --parameters %.250s=VALUE"
 
 enum {
     NAME_LEN_MIN = 3,        /* of a table */

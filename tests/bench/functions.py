@@ -60,7 +60,7 @@ def measure(runs: int, beside: str | None) -> list[Verdict]:
         for language in "Python", "Node":
             turns = [[cost_us(command_of(language, checkout), build, folder) for checkout, build in sides]
                      for _ in range(runs)]
-            ours, *others = map(statistics.median, zip(*turns))
+            ours, *others = (statistics.median(turn[side] for turn in turns) for side in range(len(sides)))
             print(f"a warm call in {language}: {ours:.0f} us")
             verdicts += [Verdict(f"a warm call in {language}, of --beside's", ours / other, -0.5,
                                  f"{ours:.0f} us, {other:.0f} us") for other in others]

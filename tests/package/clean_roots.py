@@ -107,7 +107,8 @@ class ArchiveOn12(InCleanRoot, unittest.TestCase):
     def test_the_linked_libraries_have_their_notices(self):
         notices = self.prefix / "share/doc/tidemark/third-party"
         for name in ("libuv1 libnghttp2 libprotobuf-c libjansson libyaml libcyaml zlib1g libssl libhttp-parser "
-                     "libleveldb libsnappy libstdc++-12 uthash libxxhash libzstd libdeflate libexpat1 libminizip").split():
+                     "libleveldb libsnappy libstdc++-12 uthash libxxhash libzstd libdeflate libexpat1 "
+                     "libminizip").split():
             self.assertIn("Copyright", (notices / f"{name}.txt").read_text())
         self.assertTrue((notices / "common-licenses/Apache-2.0").is_file())
 

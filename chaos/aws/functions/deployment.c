@@ -69,11 +69,36 @@ static bool check_stack(const json_t *stack, const struct service_settings *serv
     return true;
 }
 
+/* A journey's later step may get its path from a response, so only the first is known. */
+static bool check_path(const struct config *config, const struct listed_journey *journey,
+                       struct buf *error)
+{
+    struct buf path cleanup(buf_deinit) = {0};
+    json_t *keys cleanup(json_release) = json_object();
+    request_fill_samples(&journey->steps[0].path, &path);
+    const struct bytes method = journey->steps[0].method, plain = query_strip(buf_view(&path));
+    json_each_member(region, stack, config->stacks) {
+        if (gateway_route_find(json_object_get(stack, "routes"), method, plain) != NULL)
+            return true;
+        json_each(route, json_object_get(stack, "routes"))
+            json_object_set_new(keys, json_get_text(route, "key"), json_true());
+    }
+    buf_printf(error,
+               "no route of the template takes %.*s %.*s. Its routes, which have no stage, are ",
+               (int)method.len, (const char *)method.at, (int)plain.len, (const char *)plain.at);
+    config_list_names(keys, error);
+    return text_fail(error, "\n");
+}
+
 bool deployment_check(const struct config *config, const struct request_list *requests,
                       struct buf *error)
 {
     json_each_member(region, stack, config->stacks)
         if (!check_stack(stack, &config->service.settings, requests, error))
+            return false;
+    for (uint32_t i = 0;
+         requests != NULL && config->service.settings.of_template && i < requests->count; i++)
+        if (requests->at[i].count > 0 && !check_path(config, &requests->at[i], error))
             return false;
     return true;
 }

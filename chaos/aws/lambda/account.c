@@ -443,6 +443,15 @@ bool account_is_behind(struct aws_region *region, uint64_t at_ns)
     return false;
 }
 
+void lambda_end_windows(struct cluster *cluster)
+{
+    struct lambda *lambda = lambda_find(cluster);
+    if (lambda == NULL)
+        return;
+    list_each_of(struct trigger, trigger, &lambda->triggers)
+        trigger->rules.window_ms = 0;
+}
+
 bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns)
 {
     struct lambda *lambda = lambda_find(cluster);

@@ -15,6 +15,8 @@ json_t *lambda_describe(struct cluster *cluster, uint64_t regions, bool with_cou
 /* Whether the enabled mappings of the running Regions are done with all records from before this
  * time. */
 bool lambda_has_caught_up(struct cluster *cluster, uint64_t since_ns);
+/* Lets no trigger wait for more records, because the run's load has ended. */
+void lambda_end_windows(struct cluster *cluster);
 /* Whether a function may have run since this time. */
 bool lambda_has_run(struct cluster *cluster, uint64_t since_ns);
 /* Lets the present mappings come back after a wipe, as soon as their tables have streams again. */

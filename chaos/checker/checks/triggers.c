@@ -13,6 +13,7 @@
 
 struct trigger_damage { /* changes, but `new_twice` counts items */
     uint64_t never, several, new_twice, elsewhere;
+    bool failed; /* a trigger has taken one of the `never`, so its calls have not succeeded */
 };
 
 static bool is_made_in(const struct evidence_change *change, uint64_t regions)
@@ -134,6 +135,18 @@ static uint64_t count_ignored_elsewhere(const struct evidence *evidence,
     return 0;
 }
 
+/* Whether a trigger of the function, or of an unknown one, did not run. It may be the one that
+ * would have handled a change. */
+static bool lacks_trigger(const struct evidence *evidence, const char *name)
+{
+    for (uint32_t i = 0; i < evidence->function_count; i++) {
+        const struct evidence_function *other = &evidence->functions[i];
+        if (other->table == NULL && (other->name == NULL || strcmp(other->name, name) == 0))
+            return true;
+    }
+    return false;
+}
+
 static struct trigger_damage count_damage(const struct evidence *evidence,
                                           const struct evidence_function *function)
 {
@@ -146,8 +159,11 @@ static struct trigger_damage count_damage(const struct evidence *evidence,
         if ((never || several) && !was_stranded(evidence, change)) {
             damage.never += never;
             damage.several += several;
+            damage.failed |= never && change->takers != 0;
         }
     }
+    if (lacks_trigger(evidence, function->name) && !damage.failed)
+        damage.never = damage.elsewhere = 0;
     return damage;
 }
 
@@ -159,17 +175,19 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
         uint64_t count;
         enum scenario_metric metric; /* a threshold on it replaces this part */
         const char *verb, *noun, *rest, *advice;
-    } parts[] = {
-        {damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
-         "Give the function a trigger in each Region, and let it retry until it succeeds."},
-        {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
-         FILTER_ADVICE},
-        {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item", " as new in two Regions",
-         "Create each item in one Region only, as with home rules, or make the function "
-         "idempotent."},
-        {damage.elsewhere, SCENARIO_METRIC_COUNT,
-         "handled the failing Region's changes, but not the", "change", " made elsewhere",
-         FILTER_ADVICE}};
+    } parts[] = {{damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
+                  damage.failed ? "Its calls have failed. If Tidemark ran it, functions-REGION.log "
+                                  "in the outage's folder has the errors."
+                                : "Give the function a trigger in each Region."},
+                 {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
+                  FILTER_ADVICE},
+                 {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item",
+                  " as new in two Regions",
+                  "Create each item in one Region only, as with home rules, or make the function "
+                  "idempotent."},
+                 {damage.elsewhere, SCENARIO_METRIC_COUNT,
+                  "handled the failing Region's changes, but not the", "change", " made elsewhere",
+                  FILTER_ADVICE}};
     for (size_t i = 0; i < array_len(parts); i++) {
         if (parts[i].count == 0 || outcome_has_threshold(outcome, parts[i].metric))
             continue;
@@ -207,8 +225,10 @@ void check_of_triggers(struct check_finding *finding)
         if (function->gap != NULL)
             add_gap(finding, function->name, function->gap,
                     function->table == NULL
-                        ? "Define each function with its code in your template, or name it in the "
-                          "cluster's `functions`, if only as NAME=none."
+                        ? "The run's log says why. If only a deployment knows the stream, give the "
+                          "trigger the ARN "
+                          "arn:aws:dynamodb:REGION:ACCOUNT:table/NAME/stream/latest. If the "
+                          "function has no code here, name it in `functions`, if only as NAME=none."
                         : "Leave the triggers and the streams unchanged while the drill runs.");
     }
 }

@@ -15,7 +15,8 @@ enum { CONFIG_SETTINGS_MAX = 64, CONFIG_CHOICES_MAX = 4 };
 /* The options that `drill` has too. */
 #define CONFIG_SERVICE_OPTION                                                                      \
     "service", "COMMAND",                                                                          \
-        .help = "Run your service in each region, on $PORT; REGION=URL names your own instance, " "and `template` runs the Lambda functions of --tables",   \
+        .help = "Run your service in each region, on $PORT; REGION=URL names your own instance, "  \
+                "and `template` runs the Lambda functions of --tables",                            \
         .kind = OPTION_COMMANDS
 #define CONFIG_HEALTH_OPTION                                                                       \
     "health", "PATH", .help = "The service's health check (default: its port must accept)"

@@ -153,6 +153,21 @@ static json_t *list_uncrossed(const struct outcome *outcome)
     return names;
 }
 
+/* Lists the streams' functions whose triggers have taken no change. */
+static json_t *list_uncalled(const struct evidence *evidence)
+{
+    json_t *names = json_array();
+    for (uint32_t i = 0; i < evidence->function_count; i++) {
+        const struct evidence_function *function = &evidence->functions[i];
+        bool is_called = function->gap != NULL; /* it may have been */
+        for (uint32_t j = 0; j < function->change_count; j++)
+            is_called |= function->changes[j].takers != 0 || function->changes[j].never;
+        if (!is_called)
+            json_array_append_new(names, json_string(function->name));
+    }
+    return names;
+}
+
 /* A run that has not reached its outage has no figure that a remark could be about. */
 static void add_remarks(struct row_reader *reader, bool has_setup)
 {
@@ -168,6 +183,9 @@ static void add_remarks(struct row_reader *reader, bool has_setup)
     json_t *uncrossed cleanup(json_decrefp) = list_uncrossed(outcome);
     if (json_array_size(uncrossed) > 0)
         json_array_append_new(notes, note_new(NOTE_CROSSINGS_UNTESTED, json_incref(uncrossed)));
+    json_t *uncalled cleanup(json_decrefp) = list_uncalled(outcome->evidence);
+    if (json_array_size(uncalled) > 0)
+        json_array_append_new(notes, note_new(NOTE_FUNCTIONS_UNTESTED, json_incref(uncalled)));
     row->remarks = arena_array(&row->arena, struct row_remark, json_array_size(notes));
     json_each(note, notes) {
         const enum note_use use = note_row_of(note)->use;

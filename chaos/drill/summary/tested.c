@@ -199,6 +199,9 @@ static void add_functions(struct comparison *comparison, json_t *stacks)
         buf_append_text(&text, "They are from ");
         config_list_names(files, &text);
         buf_append_u8(&text, '.');
+        overview_add(&comparison->untested, "plain", "Not tested",
+                     "The functions ran without their IAM roles, and could import this machine's "
+                     "packages.");
     }
     add_line(comparison, "Functions", &text);
     json_each_member(sentence, value, untested)

@@ -3,9 +3,11 @@
 """Tidemark runs the Lambda functions of a template: behind its routes, and for its streams."""
 
 import json
+import os
 import shutil
 import stat
 import subprocess
+import time
 import zipfile
 from pathlib import Path
 
@@ -26,6 +28,13 @@ def function(name, **properties):
     route = {"Type": "HttpApi", "Properties": {"Method": "get", "Path": f"/{name}"}}
     return {"Type": "AWS::Serverless::Function", "Properties": {
         "Runtime": "python3.11", "Handler": "index.handler", "Timeout": 30, "Events": {"Get": route}, **properties}}
+
+
+def build_with_sam(folder):
+    """Lays out the example as `sam build` has done."""
+    built = shutil.copytree(APPLICATIONS / "sam", folder / ".aws-sam/build", copy_function=shutil.copy)
+    for name in "PlaceOrder", "Health", "SendReceipt":
+        shutil.copytree(folder / "src", built / name)
 
 
 def descendants(pid):
@@ -137,6 +146,17 @@ class Refused(Templates):
             self.assertEqual(refusal["code"], "bad_setting")
             self.assertRegex(refusal["stderr"], cause)
 
+    def test_a_request_without_a_route_is_refused_with_the_routes(self):
+        tables = self.write(good={"InlineCode": TELL_PID})
+        self.assertRegex(refusal_of("drill", *tables, "--request", "GET /Prod/good", cwd=self.folder)["stderr"],
+                         "GET /Prod/good.* GET /good")
+
+    def test_a_build_that_is_older_than_its_code_is_refused(self):
+        folder = self.copy(EXAMPLE)
+        build_with_sam(folder)
+        os.utime(folder / "src/handlers.py", (time.time() + 9,) * 2)
+        self.assertRegex(refusal_of("drill", cwd=folder)["stderr"], "src/handlers.py .*`sam build`")
+
     def test_a_bare_drill_prints_a_file_for_the_routes(self):
         folder = self.copy(EXAMPLE)
         (folder / "tidemark.yaml").unlink()
@@ -149,9 +169,7 @@ class Refused(Templates):
 class Applications(Application):
     def test_what_sam_has_built(self):
         folder = self.copy(EXAMPLE)
-        built = shutil.copytree(APPLICATIONS / "sam", folder / ".aws-sam/build", copy_function=shutil.copy)
-        for name in "PlaceOrder", "Health", "SendReceipt":
-            shutil.copytree(folder / "src", built / name)
+        build_with_sam(folder)
         shutil.rmtree(folder / "src")
         self.check_failover(folder)
         receipts = [set((folder / f"out/crash/functions-{region}.log").read_text().splitlines())
@@ -167,6 +185,15 @@ class MoreApplications(Application):
         folder = self.copy(APPLICATIONS / "framework")
         shutil.copytree(EXAMPLE / "src", folder / "src")
         self.check_failover(folder)
+
+    def test_a_long_batching_window_passes_and_a_filter_that_takes_nothing_is_told(self):
+        window = "TRIM_HORIZON\n            MaximumBatchingWindowInSeconds: 300"
+        for old, new, is_told in ("TRIM_HORIZON", window, False), ('{"region"', '{"regoin"', True):
+            folder = self.copy(EXAMPLE)
+            (folder / "template.yaml").write_text((EXAMPLE / "template.yaml").read_text().replace(old, new))
+            self.drill(folder)
+            row, = json.loads((folder / "out/outages.json").read_text())["rows"]
+            self.assertEqual("functions_untested" in row["not_tested"], is_told)
 
     def test_a_stream_function_needs_a_filter_and_both_regions(self):
         unfiltered = (EXAMPLE / "template.yaml").read_text().partition("            FilterCriteria:")[0]

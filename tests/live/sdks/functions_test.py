@@ -22,13 +22,14 @@ class Applications(Application):
             subprocess.run([f"{modules}/.bin/esbuild", "orders.ts", "--bundle", "--platform=node",
                             "--log-level=warning", "--external:@aws-sdk/*", f"--outfile=cdk.out/{asset}/index.js"],
                            cwd=folder, env=ENVIRONMENT, check=True, timeout=DEADLINE)
+        (folder / "cdk.out/manifest.json").touch()
         self.check_failover(folder)
 
     def test_go_on_its_own_runtime(self):
         folder = self.copy(APPLICATIONS / "go")
         built = folder / ".aws-sam/build"
         (built / "Service").mkdir(parents=True)
-        shutil.move(folder / "built.yaml", built / "template.yaml")
+        (folder / "built.yaml").rename(built / "template.yaml").touch()
         shutil.move(*compile_go(APPLICATIONS / "go", folder), built / "Service/bootstrap")
         self.check_failover(folder)
 

@@ -4,8 +4,8 @@
 
 /* The operations that succeeded for their users, although something went wrong with their writes.
  * A write belongs to an operation if its request holds the operation's id. A whole journey is one
- * operation here. docs/reference/affected-operations.md has the definitions, and the code has no
- * other rule. */
+ * operation here. docs/reference/affected-operations.md has the definitions, and affected*.c
+ * explain each corner case at its code. */
 
 #include "chaos/checker/verdict.h"
 

@@ -2,8 +2,8 @@
 #ifndef CHECKER_RECOVERY_RECOVERY_H
 #define CHECKER_RECOVERY_RECOVERY_H
 
-/* The failover time of users' operations. docs/reference/operations.md defines it, and this file
- * has no rule that the definition lacks. Operations of another name never lower either bound.
+/* The failover time of users' operations. docs/reference/operations.md defines it, and recovery.c
+ * explains each corner case at its code. Operations of another name never lower either bound.
  *
  *     outage    |------------------------------------|
  *     outcomes   ok  failed  ok  failed  ok  ok  ok  ok

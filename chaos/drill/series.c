@@ -273,6 +273,9 @@ static void begin_outages(struct series *series)
     const struct series_options *options = series->options;
     const uint32_t jobs = options->jobs > 0 ? options->jobs : DRILL_OUTAGE_COUNT;
     uint32_t rounds = (series->count + jobs - 1) / jobs;
+    /* Each run compares all loaded items, and one copies them. Together, eight runs take about as
+     * long for that as the load has taken. */
+    const uint64_t items_ns = (uv_hrtime() - series->began_ns) / DRILL_OUTAGE_COUNT * series->count;
     series->began_ns = uv_hrtime();
     uv_timer_start(&series->timer, on_timer, PROGRESS_MS, PROGRESS_MS);
     if (options->jobs == 0) {
@@ -284,7 +287,7 @@ static void begin_outages(struct series *series)
                 options->jobs == 0
                     ? "as many at a time as fit"
                     : text_phrase("%u at a time", rounds > 1 ? jobs : series->count).text,
-                length_text(options->run_ns * rounds).text);
+                length_text(options->run_ns * rounds + items_ns).text);
     start_jobs(series);
 }
 

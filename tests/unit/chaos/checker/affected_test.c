@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* Each rule of docs/reference/affected-operations.md, on a model of one table. */
+/* The rules behind docs/reference/affected-operations.md, on a model of one table. */
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -125,7 +125,8 @@ NOTE(REGION_UNUSED, FIGURE, HIDE, "Failover", "The program sent no request to {r
 NOTE(REFUSAL_UNTESTED, CAVEAT, UNTESTED, "Untested",
      "{region} refused new connections, but the writes to one table neither failed nor went to "
      "another Region. The program may have kept using an open connection.",
-     "Add `how=cut` to the fault, which closes open connections too, or let the fault last longer.")
+     "Make the outage longer. In a scenario, you can also add `how=cut` to the fault, which closes "
+     "open connections too.")
 NOTE(STOP_UNTRIED, CAVEAT, UNTESTED, "Untested",
      "The program sent no request during the fault {verb}< in {regions}>, so that fault was not "
      "tested.", "Keep the program sending requests during the fault, or let the fault last longer.")

@@ -218,7 +218,7 @@ static void tell_audit(const struct audit *audit, struct aws_span span, json_t *
                    perhaps_lost(counts) > 0 ? "at least " : "", text_count(counts->lost).text);
         if (counts->waiting > 0)
             buf_printf(&text,
-                       span.ended ? " \"Never handled\" includes %s%s still outstanding at the end."
+                       span.ended ? " Of those never handled, %s%s still waited when the run ended."
                                   : " Not handled so far: %s%s.",
                        account.partial != NULL ? "at least " : "",
                        text_count(counts->waiting).text);
@@ -231,9 +231,10 @@ static void tell_audit(const struct audit *audit, struct aws_span span, json_t *
         buf_printf(&text, " Its triggers have discarded %s in all, counting repeats.",
                    text_counted(audit->discarded, "record").text);
     if (audit->failed_calls > 0)
-        buf_printf(&text,
-                   " %s failed or broke off in all, and may have had effects that are not counted.",
-                   text_counted(audit->failed_calls, "call").text);
+        buf_printf(
+            &text,
+            " %s of the function failed or were interrupted, and may still have had effects.",
+            text_counted(audit->failed_calls, "call").text);
     aws_line(lines,
              account.doubt != NULL || counts->twice + counts->never + counts->lost > 0 ||
                  counts->perhaps_twice + perhaps_lost(counts) > 0 || why != NULL,

@@ -95,8 +95,8 @@ void left_out_tell(const struct aws_region *region, json_t *lines)
     json_each_member(name, mapping, left_out_find(region))
         if (count++ < NAMED_MAX)
             aws_line(lines, true,
-                     "The template's trigger %s in %s %s left out by a load, so the counts may "
-                     "lack changes.",
+                     "The template's trigger %s in %s %s left out when the template was loaded. So "
+                     "the counts of handled changes may be too low.",
                      json_get_text_or(mapping, "id", name), region->name,
                      json_get_flag(mapping, "perhaps") ? "may have been" : "was");
     if (count > NAMED_MAX)

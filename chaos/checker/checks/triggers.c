@@ -228,7 +228,8 @@ void check_of_triggers(struct check_finding *finding)
                         ? "The run's log says why. If only a deployment knows the stream, give the "
                           "trigger the ARN "
                           "arn:aws:dynamodb:REGION:ACCOUNT:table/NAME/stream/latest. If the "
-                          "function has no code here, name it in `functions`, if only as NAME=none."
+                          "function has no code here, add `functions: [NAME=URL]`, or NAME=none to "
+                          "skip its calls."
                         : "Leave the triggers and the streams unchanged while the drill runs.");
     }
 }

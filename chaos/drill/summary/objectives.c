@@ -152,6 +152,10 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
     if (kind == OBJECTIVE_RTO)
         append_routing(comparison->settings, &text);
     buf_append_u8(&text, '.');
+    if (kind == OBJECTIVE_RPO && worst.open && objective.result == OBJECTIVE_MISSED)
+        buf_append_text(&text, " More may be lost than Tidemark could count.");
+    else if (objective.result == OBJECTIVE_UNKNOWN)
+        buf_append_text(&text, " A run did not show enough to decide.");
     objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));
     objective.text = bytes_copy_text(&comparison->arena, buf_view(&text));
     comparison->objectives[comparison->objective_count++] = objective;

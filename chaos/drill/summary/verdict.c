@@ -67,9 +67,10 @@ json_t *comparison_object_under(json_t *object, const char *key)
 
 static void append_names(json_t *names, struct buf *to)
 {
+    buf_printf(to, "%sIn the outage%s", to->len > 0 ? " " : "", plural(json_object_size(names)));
     const size_t start = to->len;
     json_each_member(name, ignored, names)
-        buf_printf(to, "%s%s", to->len > start ? ", " : start > 0 ? " " : "", name);
+        buf_printf(to, "%s %s", to->len > start ? "," : "", name);
 }
 
 /* `texts` has the names of the rows under each text. Of many notes, one stands for all. */
@@ -86,9 +87,10 @@ static void append_texts(json_t *texts, bool all, struct buf *to)
     if (all)
         return;
     append_names(everyone, to);
-    buf_printf(to, ": %s (These figures are from the outage %s.)",
-               json_object_iter_key(json_object_iter(texts)),
-               json_object_iter_key(json_object_iter(everyone)));
+    buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
+    if (json_object_size(everyone) > 1)
+        buf_printf(to, " (These figures are from the outage %s.)",
+                   json_object_iter_key(json_object_iter(everyone)));
 }
 
 /* Gives each code one line: its texts after the rows that have them, and its advice once. */

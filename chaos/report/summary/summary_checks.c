@@ -17,7 +17,7 @@ static const char *threshold_sentence(struct outcome *outcome, const struct outc
         return outcome_text(outcome, "%s cannot be judged.", subject);
     return scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL
                ? outcome_text(outcome, "%s was missed.", subject)
-               : outcome_text(outcome, "%s was missed (%s).", subject,
+               : outcome_text(outcome, "%s was missed: the run measured %s.", subject,
                               facts_range_text(expect->metric, found->range).text);
 }
 

@@ -18,7 +18,7 @@
 #define SCENARIO_HOUR_NS (3600 * INT64_C(1000000000))
 #define SCENARIO_PARAM_MAP(PARAM)                                                                  \
     PARAM(REGION, "region", REGION, region, 0, 0, NULL, NULL,                                      \
-          "A Region of the cluster, `leader` (the one that leads most groups then) or `all`")      \
+          "A Region, `all`, or `leader`: the Region that leads most partitions of strong tables")  \
     PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL, "The Region that sends, or `all`")         \
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL, "The Region that receives, or `all`")            \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
@@ -38,7 +38,7 @@
     PARAM(PERCENT, "percent", PERCENT, share, 0, 0, NULL, "100",                                   \
           "The share of messages, calls or requests that are hit")                                 \
     PARAM(CORRELATION, "correlation", PERCENT, correlation, 0, 0, NULL, "0",                       \
-          "Makes hits come in runs; their share stays at `percent`")                               \
+          "Makes the fault hit several messages in a row; their share stays at `percent`")         \
     PARAM(SHAPE, "shape", CHOICE, shape, 0, 0, scenario_shapes, "one",                             \
           "Which links a partition cuts: one, asymmetric, halves, bridge, majorities-ring, "       \
           "primaries or swizzle")                                                                  \
@@ -216,7 +216,8 @@ struct scenario_phrase {
          .phrase = {"replication was paused for ", "", SEVERITY_CUT_OFF})                          \
     VERB(CLIENT_BLOCK, "client.block", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
          PARAM_BIT(HOW) | PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_HIT,                                \
-         "Keeps clients from a Region; replication goes on", .flags = VERB_REFUSES_CLIENTS,        \
+         "Blocks clients' connections to a Region; replication goes on",                           \
+         .flags = VERB_REFUSES_CLIENTS,                                                            \
          .phrase = {"clients were cut off from ", "", SEVERITY_CUT_OFF})                           \
     VERB(PROCESS_KILL, "process.kill", HOLDS, PROCESS, PARAM_BIT(REGION), KILL_HOW, PROCESS_START, \
          EFFECT_STOPPED, "Ends a Region's process", .flags = VERB_KILLS,                           \
@@ -280,7 +281,7 @@ struct scenario_phrase {
          "Flips bits in a Region's files")                                                         \
     VERB(DISK_TRUNCATE, "disk.truncate", ONCE, DISK, PARAM_BIT(REGION),                            \
          PARAM_BIT(FILES) | PARAM_BIT(SIZE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,               \
-         "Cuts the end off the newest file")                                                       \
+         "Cuts the end off a Region's newest file")                                                \
     VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
          PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, EFFECT_HIT,                            \
          "Writes only half of the next write, and ends the process there",                         \
@@ -289,11 +290,11 @@ struct scenario_phrase {
          EFFECT_STOPPED | EFFECT_HIT, "Ends a Region's process and removes its data",              \
          .flags = VERB_KILLS, .phrase = {"", " went down and lost its disk", SEVERITY_WIPED})      \
     VERB(LEADER_KILL, "leader.kill", HOLDS, LEADER, 0, PARAM_BIT(TABLE) | KILL_HOW, PROCESS_START, \
-         EFFECT_STOPPED, "Ends the process that leads the table's groups (strong mode)",           \
+         EFFECT_STOPPED, "Ends the process of the Region that leads a strong table",               \
          .flags = VERB_KILLS, .phrase = {"the leader, ", ", went down", SEVERITY_DOWN})            \
     VERB(LEADER_TRANSFER, "leader.transfer", ONCE, LEADER, 0, PARAM_BIT(TABLE) | PARAM_BIT(TO),    \
          HEAL_ALL, EFFECT_HIT | EFFECT_CONFIRMED,                                                  \
-         "Hands leadership to another Region (strong mode)")                                       \
+         "Makes another Region the leader of a strong table")                                      \
     VERB(API_ERROR, "api.error", HOLDS, CLIENTS, PARAM_BIT(REGION),                                \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR) | PARAM_BIT(APPLIED) |      \
              PARAM_BIT(FORM) | PARAM_BIT(ALTERNATE),                                               \
@@ -313,10 +314,10 @@ struct scenario_phrase {
          HEAL_ALL, EFFECT_HIT, "Closes the open shards of the table's stream; each gets a child")  \
     VERB(RANGE_SPLIT, "range.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE),            \
          PARAM_BIT(KEY), HEAL_ALL, EFFECT_HIT,                                                     \
-         "Halves each key range of the table, or cuts before `key`")                               \
+         "Splits each key range of the table in half, or one range just before `key`")             \
     VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), \
          0, HEAL_ALL, EFFECT_CONFIRMED,                                                            \
-         "Makes a Region's transactions keep their items for at least `delay`",                    \
+         "Makes a Region's transactions lock their items for at least `delay`",                    \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(TTL_DELAY, "ttl.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0, HEAL_ALL,  \
          EFFECT_CONFIRMED, "Makes a Region delete expired items `delay` later",                    \
@@ -331,10 +332,11 @@ struct scenario_phrase {
          "Stops a zone; the key ranges that it leads stall until their lease ends",                \
          .flags = VERB_STOPS_PART, .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})       \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
-         EFFECT_CONFIRMED, "Erases one of three copies, which the Region then rebuilds")           \
+         EFFECT_CONFIRMED,                                                                         \
+         "Erases a zone's copy of the data, which the Region rebuilds from the other two")         \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          EFFECT_CONFIRMED,                                                                         \
-         "Fails the control plane, and the tables that a Region's routers do not know",            \
+         "Fails calls that manage tables, and calls to tables whose routes are not cached",        \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -364,7 +366,7 @@ struct scenario_phrase {
          "Switches a Region's routing control off",                                                \
          .phrase = {"the routing control of ", " was switched off", SEVERITY_OTHER})               \
     VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,        \
-         "Switches it on", .flags = VERB_ENDS_OTHERS)                                              \
+         "Switches a Region's routing control on", .flags = VERB_ENDS_OTHERS)                      \
     VERB(KMS_DISABLE, "kms.disable", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,        \
          HEAL_ALL, EFFECT_CONFIRMED, "Treats the table as if its KMS key were disabled",           \
          .phrase = {"a table's KMS key was disabled in ", "", SEVERITY_CUT_OFF})                   \

@@ -92,7 +92,7 @@ class LeftOut(unittest.TestCase):
             path.write_text(f"{TABLE}  {resource}")
             with self.subTest(resource), Cluster((USA, EUROPE),
                                                  options=("--tables", str(path), "--function", "sam=none")) as cluster:
-                self.assertEqual("left out by a load" in " ".join(cluster.command("status").split()), told)
+                self.assertEqual("left out when the template" in " ".join(cluster.command("status").split()), told)
 
     def test_only_the_same_mapping_ends_the_doubt(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "template.yaml")

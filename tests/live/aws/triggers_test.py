@@ -216,7 +216,7 @@ class Faults(Triggers):
         self.settle()
         self.assertEqual(set(self.handled()), set(range(1000)))
         self.assertEqual(self.counts(), {"handled": 1000})
-        self.assertIn("failed or broke off", self.output("report"))
+        self.assertIn("failed or were interrupted", self.output("report"))
 
     def test_forked_shards_wait_for_their_parents(self):
         self.function = lambda records: 429 if number(records[0]) < 100 else None
@@ -454,7 +454,7 @@ class Scenario(unittest.TestCase):
         notes.check_explained(report := notes.of_run(path.parent / "run"))
         self.assertEqual((report["figures"]["handled_twice"], report["bounds"]["handled_twice"]["at_least"]), (None, 0))
         self.assertIn("has not finished", " ".join(done.stdout.split()))
-        self.assertRegex(" ".join(done.stdout.split()), r"function g .*Never handled: ([1-9]\d*)\..* includes \1 still")
+        self.assertRegex(" ".join(done.stdout.split()), r"function g .*Never handled: ([1-9]\d*)\..*, \1 still")
 
     def test_a_fault_that_strikes_only_our_own_polling_has_hit_nothing(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory()), "idle.yaml")

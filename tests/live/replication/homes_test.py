@@ -139,7 +139,7 @@ class Homes(ClusterTest):
             # A Region reads the time once a millisecond.
             self.assertTrue(times[0] - 2 <= line["first_ms"] <= times[1], (times, line))
             self.assertTrue(times[2] - 2 <= line["last_ms"] <= times[3] <= line["back_ms"], (times, line))
-            self.assertIsNotNone(self.put(JAPAN), "it took no write in the outage")
+            self.assertIsNotNone(self.put(JAPAN), "it took no write while the home was down")
         self.assertIn("of the time was spent settling", self.cluster.command("home", self.table))
 
     def test_a_home_with_small_faults_serves(self):

@@ -27,9 +27,12 @@ static void check_event(const json_t *route, struct bytes path, struct bytes val
     struct rng rng;
     rng_init(&rng, 1);
     gateway_write_event(&request, &rng, &event, &trace);
+    json_error_t error;
     json_t *json cleanup(json_release) =
-        json_loadb(buf_text(&event), event.len, JSON_ALLOW_NUL, NULL);
-    check(json_is_object(json_object_get(json, "requestContext")));
+        json_loadb(buf_text(&event), event.len, JSON_ALLOW_NUL, &error);
+    /* Allow a NUL in a query's name. That is valid JSON, but Jansson refuses it. */
+    check(json != NULL ? json_is_object(json_object_get(json, "requestContext"))
+                       : json_error_code(&error) == json_error_null_byte_in_key);
     check(http_is_value(buf_view(&trace)));
 }
 

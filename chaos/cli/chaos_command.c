@@ -67,7 +67,7 @@ static void take_map(void *arguments, char *text, struct argp_state *state)
     struct import_options *import = &((struct arguments *)arguments)->import;
     char *equals = strrchr(text, '=');
     if (equals == NULL || equals == text || equals[1] == 0)
-        option_refuse(state, REFUSAL_BAD_VALUE, "--map: expected NAME=REGION, came '%s'", text);
+        option_refuse(state, REFUSAL_BAD_VALUE, "--map: expected NAME=REGION, but got '%s'", text);
     if (import->name_count == IMPORT_NAMES_MAX)
         option_refuse(state, REFUSAL_BAD_VALUE, "--map: at most %d", IMPORT_NAMES_MAX);
     *equals = 0;
@@ -80,7 +80,7 @@ static void take_parameter(void *arguments, char *text, struct argp_state *state
     const char *equals = strchr(text, '=');
     if (parameters_file(text) == NULL && strpbrk(text, "[{") == NULL &&
         (equals == NULL || equals == text))
-        option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: expected NAME=VALUE, came '%s'",
+        option_refuse(state, REFUSAL_BAD_VALUE, "--parameters: expected NAME=VALUE, but got '%s'",
                       text);
     else if (import->parameter_count == IMPORT_PARAMETERS_MAX ||
              (equals != NULL && strlen(equals + 1) > IMPORT_VALUE_LEN_MAX))

@@ -280,6 +280,6 @@ bool command_read_wait(struct invocation *invocation, uint64_t default_ms, uint6
 
 int command_refuse_word(enum refusal refusal, const char *expected, const char *came)
 {
-    return terminal_refuse(refusal, "expected %s; came '%s'. `tidemark help` tells more.", expected,
-                           came);
+    return terminal_refuse(refusal, "expected %s, but got '%s'. `tidemark help` tells more.",
+                           expected, came);
 }

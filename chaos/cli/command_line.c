@@ -157,7 +157,7 @@ static int refuse_form(const struct invocation *invocation, const char *verb, in
         buf_printf(&came, " %s", words->at[i]);
     return terminal_refuse(
         REFUSAL_BAD_USAGE,
-        "an argument is missing: expected %s, came tidemark%s. `tidemark help` tells more.",
+        "an argument is missing: expected %s, but got tidemark%s. `tidemark help` tells more.",
         buf_text(&form), buf_text(&came));
 }
 

@@ -49,10 +49,11 @@ static void take_faults(void *arguments, char *text, struct argp_state *state)
         return;
     for (char *rest = text, *one; (one = strsep(&rest, ",")) != NULL;) {
         if (!option_number(one, 0, 63, &number))
-            option_refuse(state, REFUSAL_BAD_VALUE,
-                          "--faults: expected whole numbers from 0 to 63, as in 3,7, or none; came "
-                          "'%s'",
-                          one);
+            option_refuse(
+                state, REFUSAL_BAD_VALUE,
+                "--faults: expected whole numbers from 0 to 63, as in 3,7, or none, but got "
+                "'%s'",
+                one);
         into->batch.faults |= UINT64_C(1) << (number & 63);
     }
 }
@@ -62,7 +63,7 @@ static void take_mode(void *arguments, char *text, struct argp_state *state)
     ((struct arguments *)arguments)->mode = text;
     if (!sim_world_find(text))
         option_refuse(state, REFUSAL_BAD_VALUE,
-                      "--mode: expected mrec, mrsc, consensus or copies, came '%s'", text);
+                      "--mode: expected mrec, mrsc, consensus or copies, but got '%s'", text);
 }
 
 static void take_shard(void *arguments, char *text, struct argp_state *state)

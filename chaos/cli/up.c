@@ -532,9 +532,10 @@ int up_command(struct invocation *invocation)
     struct buf error cleanup(buf_deinit) = {0};
     config_init(&config);
     if (invocation->words.count > 1)
-        return terminal_refuse(REFUSAL_BAD_USAGE,
-                               "up takes options only; came '%s'. `tidemark help up` lists them.",
-                               invocation->words.at[1]);
+        return terminal_refuse(
+            REFUSAL_BAD_USAGE,
+            "up takes options only, but got '%s'. `tidemark help up` lists them.",
+            invocation->words.at[1]);
     config.sources.piped = json_object(); /* --routing template reads the files first */
     bool configured = cluster_options_read(invocation, &config, &error);
     /* Leave the JSON out for the helpers, because they show standard error to a person. */

@@ -250,7 +250,7 @@ static bool assign_items(struct table_plans *plans, const char *pair, struct buf
     const char *equals = strchr(pair, '=');
     bool found = false, joins = false;
     if (equals == NULL || equals == pair)
-        return text_fail(error, "expected --items TABLE=PATH, came '%.256s'\n", pair);
+        return text_fail(error, "expected --items TABLE=PATH, but got '%.256s'\n", pair);
     const char *name = bytes_copy_text(&plans->arena, bytes_make(pair, (size_t)(equals - pair)));
     const char *path = equals + 1;
     json_array_append_new(plans->inputs, text_json_new(path));

@@ -149,7 +149,7 @@ bool option_take(const struct option_row *row, void *arguments, const char *valu
         return true;
     case OPTION_NUMBER:
         return option_number(value, row->low, row->high, member) ||
-               text_fail(error, "--%s: expected a whole number from %llu to %llu, came '%s'",
+               text_fail(error, "--%s: expected a whole number from %llu to %llu, but got '%s'",
                          row->name, (unsigned long long)row->low, (unsigned long long)row->high,
                          value);
     case OPTION_LIST: {
@@ -189,7 +189,7 @@ static void take_word(const struct parsing *parsing, const char *value, struct a
 {
     struct option_words *words = parsing->words;
     if (parsing->command->usage == NULL)
-        option_refuse(state, REFUSAL_BAD_USAGE, "this command takes options only; came '%s'",
+        option_refuse(state, REFUSAL_BAD_USAGE, "this command takes options only, but got '%s'",
                       value);
     else if (words->count == OPTION_WORDS_MAX)
         option_refuse(state, REFUSAL_BAD_USAGE, "too many words, from '%s' on", value);

@@ -85,7 +85,7 @@ bool variables_take(const struct option_row *rows, const char *prefix, void *arg
         if (row == NULL) {
             fprintf(stderr, "tidemark: %.*s is ignored: there is no such option\n", len, *entry);
         } else if (!fill(row->kind, (char *)arguments + row->offset, equals + 1)) {
-            buf_printf(error, "%.*s: expected true, false, 1 or 0; came '%.64s'\n", len, *entry,
+            buf_printf(error, "%.*s: expected true, false, 1 or 0, but got '%.64s'\n", len, *entry,
                        equals + 1);
             good = false;
         }

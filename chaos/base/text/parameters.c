@@ -24,7 +24,7 @@ static bool read_pair(const char *text, json_t *to, struct buf *error)
 {
     const char *equals = strchr(text, '=');
     if (equals == NULL || equals == text)
-        return text_fail(error, "expected --parameters NAME=VALUE, came '%.256s'\n", text);
+        return text_fail(error, "expected --parameters NAME=VALUE, but got '%.256s'\n", text);
     return set(to, bytes_make(text, (size_t)(equals - text)), bytes_text(equals + 1), error);
 }
 
@@ -70,7 +70,7 @@ static bool read_pairs(const char *text, json_t *to, struct buf *error)
             !take_value(&at, &value))
             return text_fail(error,
                              "expected --parameters NAME=VALUE or " KEY "=NAME," VALUE
-                             "=VALUE, came '%.256s'\n",
+                             "=VALUE, but got '%.256s'\n",
                              text);
         (void)text_skip_prefix(&at, NOT_PREVIOUS);
         if (!set(to, name, buf_view(&value), error))

@@ -34,7 +34,7 @@ static bool refuse(struct buf *error, const char *expected, const json_t *came)
 {
     char *text cleanup(text_release) =
         json_dumps(came, JSON_ENCODE_ANY | JSON_ENSURE_ASCII | JSON_REAL_PRECISION(6));
-    return text_fail(error, "expected %s; came %.*s%s", expected, ECHO_MAX,
+    return text_fail(error, "expected %s, but got %.*s%s", expected, ECHO_MAX,
                      text != NULL ? text : "no JSON",
                      text != NULL && strlen(text) > ECHO_MAX ? "..." : "");
 }

@@ -128,7 +128,7 @@ bool config_set_mrsc(struct config *config, uint32_t index, uint64_t value, stru
 {
     check(index < STRONG_LIMIT_COUNT);
     if (value < mrsc_limits[index].low || value > mrsc_limits[index].high)
-        return text_fail(error, "%s: expected a number from %llu to %llu, came %llu",
+        return text_fail(error, "%s: expected a number from %llu to %llu, but got %llu",
                          mrsc_limits[index].name, (unsigned long long)mrsc_limits[index].low,
                          (unsigned long long)mrsc_limits[index].high, (unsigned long long)value);
     config->mrsc[index].set = true;

@@ -45,7 +45,7 @@ bool config_add_service(struct config *config, const char *text, struct buf *err
     for (char *rest = list, *pair; (pair = strsep(&rest, ",")) != NULL;) {
         size_t len = region_len(pair);
         if (len == 0)
-            return text_fail(error, "service: expected REGION=URL, came '%.64s'", pair);
+            return text_fail(error, "service: expected REGION=URL, but got '%.64s'", pair);
         if (!put(get_part(config, "urls", json_object()), bytes_make(pair, len), pair + len + 1,
                  error))
             return false;

@@ -48,7 +48,7 @@ struct share_place worker_take_place(const char *text, struct argp_state *state)
     if (!share_place_parse(text, &place))
         option_refuse(
             state, REFUSAL_BAD_VALUE,
-            "--shard: expected I/N, as in 3/50, with N from 1 to %d and I from 0 to N; came "
+            "--shard: expected I/N, as in 3/50, with N from 1 to %d and I from 0 to N, but got "
             "'%s'",
             SHARE_COUNT_MAX, text);
     return place;

@@ -189,7 +189,7 @@ class Capacity(ClusterTest):
                 (2, "can throttle .GetItem", "--operations", "PutItem", "--reason", "TableReadAccountLimitExceeded"),
                 (2, "can throttle", "--operations", "Scan", "--key", "a"),
                 (2, "only the partition key", "--key", '{"pk":{"S":"a"},"sk":{"S":"b"}}'),
-                (2, f'begins with Index.*; came "{HOT_WRITE}"$', "--index", "far", "--reason", HOT_WRITE)):
+                (2, f'begins with Index.*, but got "{HOT_WRITE}"$', "--index", "far", "--reason", HOT_WRITE)):
             with self.subTest(options):
                 self.assertRegex(self.throttle(*options, status=status), expected)
         self.cluster.command("api", "heal", USA)

@@ -235,7 +235,7 @@ class Refusals(Verbs):
             self.refused(1, "holds a witness", noun, verb, WITNESS, last)
             self.refused(1, f"expected one of {USA}, {EUROPE}, {WITNESS}", noun, verb, "eu-west-9", last)
             self.refused(2, "an argument is missing", noun, verb, USA)
-            self.refused(2, "came 'more'", noun, verb, USA, last, "more")
+            self.refused(2, "but got 'more'", noun, verb, USA, last, "more")
             self.refused(2, f"expected tidemark {noun} {verb} REGION", noun, "frobnicate", USA, last)
         self.cluster.command("region", "pause", EUROPE)
         for noun, verb, last in commands:

@@ -198,20 +198,21 @@ class Regions(ClusterTest):
                 (("region", "kill", "eu-west-9"), 1, f"expected one of {USA}, {EUROPE}, {JAPAN}"),
                 (("link", "cut", USA, "eu-west-9"), 1, "no region 'eu-west-9'"),
                 (("link", "cut", USA, USA), 1, "two regions"),
-                (("link", "sever", USA, EUROPE), 2, "came 'sever'"),
-                (("link", "cut", USA), 2, "an argument is missing: expected tidemark link cut A B, came "
+                (("link", "sever", USA, EUROPE), 2, "but got 'sever'"),
+                (("link", "cut", USA), 2, "an argument is missing: expected tidemark link cut A B, but got "
                                           f"tidemark link cut {USA}."),
                 (("link",), 2, "an argument is missing: expected tidemark link cut|heal A B, or"),
-                (("link", "cut", USA, EUROPE, "now"), 2, "expected tidemark link cut A B; came 'now'"),
-                (("link", "delay", USA, EUROPE), 2, "expected tidemark link delay A B TIME, came tidemark link delay"),
-                (("link", "delay", USA, EUROPE, "-5"), 2, "whole milliseconds, at most 3600000; came '-5'"),
-                (("link", "delay", USA, EUROPE, "soon"), 2, "came 'soon'"),
-                (("region", "stop", USA), 2, "came 'stop'"),
+                (("link", "cut", USA, EUROPE, "now"), 2, "expected tidemark link cut A B, but got 'now'"),
+                (("link", "delay", USA, EUROPE), 2,
+                 "expected tidemark link delay A B TIME, but got tidemark link delay"),
+                (("link", "delay", USA, EUROPE, "-5"), 2, "whole milliseconds, at most 3600000, but got '-5'"),
+                (("link", "delay", USA, EUROPE, "soon"), 2, "but got 'soon'"),
+                (("region", "stop", USA), 2, "but got 'stop'"),
                 (("region", "kill"), 2, "an argument is missing: expected tidemark region kill"),
                 (("region", "kill", "../x"), 2, "name of a region"),
-                (("status", "now"), 2, "came 'now'"),
+                (("status", "now"), 2, "but got 'now'"),
                 (("conflicts", "--table", "a b"), 2, "3 to 255 characters"),
-                (("frobnicate",), 2, "came 'frobnicate'"),
+                (("frobnicate",), 2, "but got 'frobnicate'"),
                 ((), 2, "Usage")):
             done = run(*words, *control)
             self.assertEqual(done.returncode, code, done)

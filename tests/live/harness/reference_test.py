@@ -58,7 +58,7 @@ class Reference(unittest.TestCase):
     def test_an_unknown_command_is_refused_with_all_names(self):
         done = run("nonsense")
         self.assertEqual(done.returncode, 2)
-        names = re.search(r"one of (.*); came 'nonsense'", done.stderr)[1].split(", ")
+        names = re.search(r"one of (.*), but got 'nonsense'", done.stderr)[1].split(", ")
         self.assertCountEqual(names, {command[0] for command in commands_of(listed_forms())} | {"help"})
 
     def test_the_overview_has_the_commands_in_groups_on_one_screen(self):

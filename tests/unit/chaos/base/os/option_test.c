@@ -157,7 +157,7 @@ static void test_refusal(void **state)
     assert_true(WIFEXITED(status));
     assert_int_equal(WEXITSTATUS(status), 2);
     assert_memory_equal(errors,
-                        "tidemark try: --count: expected a whole number from 2 to 9, came "
+                        "tidemark try: --count: expected a whole number from 2 to 9, but got "
                         "'10'\n",
                         68);
 }

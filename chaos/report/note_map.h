@@ -231,10 +231,10 @@ NOTE(COMMAND_MET_FAULT, WARNING, REMARK, "Faults", "{event}")
 
 /* ---- The users' operations ---- */
 
-NOTE(OPERATIONS_FAILED, FIGURE, SEEN, "Failover", "Operations failed from {first} to {last} on the "
-     "run's clock.< The recovery took {recovery} from the start of the outage.>")
+NOTE(OPERATIONS_FAILED, FIGURE, SEEN, "Failover", "Operations failed from {first} to {last} after "
+      "the run began.< The recovery took {recovery} from the start of the outage.>")
 NOTE(OPERATION_WAITED, FIGURE, SEEN, "Failover",
-     "The slowest operation, {name}, took {duration}, and ended at {last} on the run's clock.")
+     "The slowest operation, {name}, took {duration}, and ended {last} after the run began.")
 NOTE(OPERATION_NAME, FIGURE, HIDE, "Operations", "{name}: {count} in all,< {failed} failed"
      "< (first: {error})>,>< {rejected} rejected,>< {unfinished} unfinished,> longest wait "
      "{longest_wait}<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
@@ -483,9 +483,9 @@ CAUSE(CAUSE_ALARM_QUIET, "The health check {check} stayed healthy while requests
       "these requests. A dead Region publishes no metrics, so treat missing data as breaching, or "
       "set InsufficientDataHealthStatus to Unhealthy.")
 CAUSE(CAUSE_ALARM_RELAPSE, "The health check {check} became healthy again during the outage, so "
-      "users were sent back to {region}.", "Its alarm on {metric} gets no errors once the users "
-      "have left. Keep requests coming with a health check of an endpoint, and combine both in a "
-      "calculated check.")
+      "users were sent back to {region}.", "Once the users have left, the alarm on {metric} sees "
+      "no more errors, and clears. Add a second health check that keeps calling your service, and "
+      "combine the two in a calculated check.")
 CAUSE(CAUSE_ALARM_LATE, "Users left {region} too late for your objective of {threshold}. The "
       "health check {check} took {detection} to turn unhealthy<, and DNS caches took {caches} "
       "more>.", "Give its alarm fewer or shorter periods, or lower the DNS TTL (now {ttl}).")
@@ -503,14 +503,15 @@ FLAW(DISABLED, "The health check {check} is disabled, so Route 53 keeps the user
 FLAW(INVERTED, "The health check {check} of {record} is inverted, so Route 53 sends users to "
      "{region} while that Region fails.", "Remove Inverted from that check.")
 FLAW(WRONG_TARGET, "The health check {check} watches another Region than its record {record} leads "
-     "to, so the users stay in {region}.", "Let each record's check ask that record's own target.")
+     "to, so the users stay in {region}.", "Point each record's health check at that record's own "
+     "Region.")
 FLAW(SAME_CHECK, "{record} uses {check}, like the record of {region}. So both are unhealthy "
      "together, and Route 53 moves no user.",
      "Give each Region's record a health check of its own.")
 FLAW(SHARED_NAME,
-     "The health check {check} of {record} asks the name that it routes. So it follows "
-     "the users, and cannot keep them out of {region}.",
-     "Let it ask a name that always leads to its own Region.")
+     "The health check {check} of {record} calls the same domain name as your users. So it may "
+     "reach a healthy Region, and pass while {region} is down.",
+     "Point the check at a domain name that always leads to its own Region.")
 FLAW(NEVER_PASSES, "The health check {check} of {record} never passes on AWS<: {why}>.",
      "Let it request a path of your service that the internet can reach.")
 FLAW(SAME_REGION, "{record} leads to {region}, like each other record of its name, so Route 53 "
@@ -546,10 +547,10 @@ CAUSE(CAUSE_TABLE_STAYED, "Writes to table {table} stayed in {region}, while tho
       "no response.{-unanswered}>", "Fail over the writes to {table} as you do those to {other}. "
       "Look for a client that is fixed to {region}.")
 CAUSE(CAUSE_CALL_HUNG,
-      "Calls to {region} hung:< a request took {request},>< a connect took {connect}>.",
+      "Calls to {region} hung:< a request took {request},>< an attempt to connect took {connect}>.",
       "<Set a short timeout for requests: `read_timeout` in boto3, `abortSignal` in JavaScript, "
       "`apiCallAttemptTimeout` in Java, `WithTimeout` in Go. {-request}><Set a short timeout for "
-      "connects: `connect_timeout` in boto3, `connectionTimeout` in JavaScript, "
+      "connecting: `connect_timeout` in boto3, `connectionTimeout` in JavaScript, "
       "`apiCallAttemptTimeout` in Java, `net.Dialer.Timeout` in Go. {-connect}>Limit retries, "
       "because each can take the full timeout.")
 CAUSE(CAUSE_RETRIES, "One call to {region} took the SDK {tries} attempts and {duration}.",
@@ -613,8 +614,9 @@ DOUBT(OPERATIONS_CEASED, REASON,
       "Keep the load running until the outage is over.")
 DOUBT(OPERATIONS_STALLED, REASON, "The program ran no operation named {name} for {duration} of "
       "the outage, which is unusual for it. Its users may have waited that long.",
-      "Keep that work running in another Region. If it queues up, give each operation the `start` "
-      "at which its work arrived. If such pauses are normal, run for longer before the outage.")
+      "Keep running these operations in another Region. If they wait in a queue, report the time "
+      "at which each one arrived as its `start`. If such pauses are normal, raise --before, so "
+      "that Tidemark sees one before the outage.")
 DOUBT(OPERATIONS_SPARSE, REASON,
       "There were too few operations< named {name}> for an exact failover time. It was at most "
       "{at_most}, and at least {at_least}.", "Start operations more often, also after errors.")
@@ -622,8 +624,9 @@ DOUBT(NAME_UNTRIED, REASON, "No operation named {name} ran from start to end dur
       "nothing shows that it works then.",
       "Start it more often, and keep it running until the outage is over. If it only sets up a "
       "test, do not report it as an operation.")
-DOUBT(SLOW_BEFORE, REASON, "Operations named {name} took up to {duration} before any fault. That "
-      "already breaks the threshold, so their length says nothing about the failover.",
+DOUBT(SLOW_BEFORE, REASON, "Even before any fault, operations named {name} took up to {duration}, "
+      "which is longer than your threshold allows. So Tidemark cannot tell whether the failover "
+      "was in time.",
       "Report each step that a user waits for as its own operation, or raise the threshold.")
 DOUBT(REGION_UNTESTED, REASON, "The program had read or written no item in {region} before the "
       "outage, so no failover was tested.",
@@ -1020,10 +1023,12 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
 
 /* ---- What only a drill's summary lists as not tested ---- */
 
-NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "No operation had an id, so dropped and doubled items "
-     "were not looked for.", "Put `{id}` into a request, and store it in the items.")
-NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark could not move {names} to another "
-     "Region at each step, because no failback had both Regions serving.",
+NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "Your requests or operations had no id, so Tidemark "
+      "could not check whether each one was stored exactly once.", "Put the placeholder `{id}` "
+      "into a request, in a value that your service stores.")
+NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark did not test {names} with a change of "
+      "Region between steps, because the two Regions never served users at the same time after "
+      "the outage.",
      "Let your users return to the Region before the run ends.")
 NOTE(FUNCTIONS_UNTESTED, PHRASE, UNTESTED, "", "No change of a table reached {names}.",
      "Check the trigger's filter, or add a request whose write passes it.")

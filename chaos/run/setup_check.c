@@ -215,7 +215,8 @@ bool setup_check_allows(struct run *run, const struct scenario_fault *fault)
     if (run->evidence.harness == NULL && has_threshold(run->scenario, METRIC_FAILOVER) &&
         lacks_operations(run))
         stop(run, EVIDENCE_SETUP_UNREPORTED,
-             "an RTO needs operations, and the program reported none before the outage");
+             "the program reported no operations before the outage, so Tidemark cannot measure an "
+             "RTO");
     if (run->evidence.harness == NULL && has_threshold(run->scenario, METRIC_FAILED_OVER) &&
         lacks_replicas(lost)) {
         keep_notes_of_tables(run);

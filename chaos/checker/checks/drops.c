@@ -33,9 +33,10 @@ static void judge_without_ids(struct check_finding *finding)
 void check_of_drops(struct check_finding *finding)
 {
     const struct outcome *outcome = finding->outcome;
-    check_take_harm(finding, HARM_DROPPED, "stored fewer items than usual",
-                    "Look for a write error that your code ignores, and report it to the user. A "
-                    "worker must keep its work across a crash, and try again.");
+    check_take_harm(
+        finding, HARM_DROPPED, "stored fewer items than usual",
+        "Look for a write error that your code ignores, and report it to the user. If a background "
+        "worker does the write, the worker must retry it, even after a crash.");
     for (uint32_t i = 0; i < outcome->check_count;
          i++) /* its verdict only repeats these problems */
         finding->outcome->checks[i].waived |= outcome->checks[i].checker == CHECKER_OPERATIONS;

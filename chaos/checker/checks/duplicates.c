@@ -15,11 +15,11 @@ static void add_repeats(struct check_finding *finding, const char *table,
     const char *text = outcome_text(finding->outcome, "%s%s changed an item of table %s twice.",
                                     doubtful ? "Perhaps " : "",
                                     text_counted(count, "retried request").text, table);
-    check_add(finding,
-              (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count, text,
-                                     "Give the write a condition that fails once it has taken "
-                                     "effect, such as on the request's id.",
-                                     .metric = METRIC_REPEATED_WRITES});
+    check_add(finding, (struct check_problem){
+                           doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count, text,
+                           "Make the write idempotent: store the request's id in the item, and add "
+                           "a condition that fails if that id is already there.",
+                           .metric = METRIC_REPEATED_WRITES});
 }
 
 static void check_repeats(struct check_finding *finding)
@@ -42,9 +42,9 @@ void check_of_duplicates(struct check_finding *finding)
     if (finding->outcome->evidence->journeys.count > 0)
         check_take_harm(
             finding, HARM_DUPLICATED, "stored more items, or added to one more often, than usual",
-            "Make each item's key from the request, such as from its idempotency key, so that a "
-            "repeat writes the same item. A lookup in the local Region can miss the first write. "
-            "Give an ADD a condition that fails once it has taken effect.");
+            "Derive each item's key from the request's idempotency key, so that a retry writes the "
+            "same item. Looking that key up first is not enough, because the first write may not "
+            "have replicated yet. Guard an ADD with a condition that fails on a retry.");
     else
         check_take_harm(finding, HARM_DUPLICATED, "stored more items than usual",
                         "Retry with the same key, because a write that got an error may have taken "

@@ -9,11 +9,12 @@
 #include "conflict/base/array.h"
 
 #define ADVICE                                                                                     \
-    "Write each item in one Region at a time: use home rules, fence the failback until "           \
-    "replication has caught up, or use a strong table."
+    "Write each item in one Region at a time: give each item a home Region, let users return to "  \
+    "a Region only after replication has caught up, or use a strongly consistent table."
 #define OWN_JOURNEY_ADVICE                                                                         \
-    "Let a repeated step write the same item, with no condition, no new time and no random "       \
-    "value, and let no step change an earlier step's item. Otherwise use home rules or a strong "  \
+    "Make a retried step write exactly the same item: no condition, new timestamp or random "      \
+    "value. Do not let a step change an item that an earlier step wrote. Otherwise use home "      \
+    "rules or a strong "                                                                           \
     "table."
 
 struct table_damage {

@@ -14,12 +14,13 @@ static void judge_worst_moment(struct check_finding *finding, const struct outco
     const struct risk_excess excess = measure_risk_excess(outcome, met);
     struct check_problem problem = {CHECK_FAILED, expect->table, .metric = SCENARIO_METRIC_COUNT};
     if (excess.peak.measured) {
-        problem.text = outcome_text(
-            outcome, "An outage at the worst moment would have missed the RPO: %s%s were at risk.",
-            excess.metric == METRIC_AT_RISK_TIME ? "writes as old as " : "",
-            excess.metric == METRIC_AT_RISK_TIME
-                ? measure_text(excess.metric, excess.peak.least).text
-                : text_counted((uint64_t)excess.peak.least, "write").text);
+        problem.text = outcome_text(outcome,
+                                    "Earlier in the run, %s%s were waiting to replicate. An outage "
+                                    "at that moment would have missed your RPO.",
+                                    excess.metric == METRIC_AT_RISK_TIME ? "writes as old as " : "",
+                                    excess.metric == METRIC_AT_RISK_TIME
+                                        ? measure_text(excess.metric, excess.peak.least).text
+                                        : text_counted((uint64_t)excess.peak.least, "write").text);
         problem.advice = LAG_ADVICE;
     } else if (excess.lag_ns != 0) {
         problem.result = CHECK_UNKNOWN;

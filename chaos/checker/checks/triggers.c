@@ -175,19 +175,19 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
         uint64_t count;
         enum scenario_metric metric; /* a threshold on it replaces this part */
         const char *verb, *noun, *rest, *advice;
-    } parts[] = {{damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
-                  damage.failed ? "Its calls have failed. If Tidemark ran it, functions-REGION.log "
-                                  "in the outage's folder has the errors."
-                                : "Give the function a trigger in each Region."},
-                 {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
-                  FILTER_ADVICE},
-                 {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item",
-                  " as new in two Regions",
-                  "Create each item in one Region only, as with home rules, or make the function "
-                  "idempotent."},
-                 {damage.elsewhere, SCENARIO_METRIC_COUNT,
-                  "handled the failing Region's changes, but not the", "change", " made elsewhere",
-                  FILTER_ADVICE}};
+    } parts[] = {
+        {damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
+         damage.failed ? "The function failed when it was called. If it runs from your template, "
+                         "see its errors in functions-REGION.log in the outage's folder."
+                       : "Give the function a trigger in each Region."},
+        {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
+         FILTER_ADVICE},
+        {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item", " as new in two Regions",
+         "Create each item in one Region only, as with home rules, or make the function "
+         "idempotent."},
+        {damage.elsewhere, SCENARIO_METRIC_COUNT,
+         "handled the failing Region's changes, but not the", "change", " made elsewhere",
+         FILTER_ADVICE}};
     for (size_t i = 0; i < array_len(parts); i++) {
         if (parts[i].count == 0 || outcome_has_threshold(outcome, parts[i].metric))
             continue;

@@ -97,10 +97,10 @@ static void append_routing(const json_t *settings, struct buf *to)
 {
     const char *delay = json_get_text(settings, "runbook_delay");
     if (json_get_text(settings, "routing") != NULL)
-        buf_append_text(to, json_has_text(settings, "routing", "quick") ? ", with the quick routing"
-                            : json_has_text(settings, "routing", "route53")
-                                ? ", with the routing route53"
-                                : ", with your own records");
+        buf_append_text(
+            to, json_has_text(settings, "routing", "quick") ? ", with the routing preset `quick`"
+                : json_has_text(settings, "routing", "route53") ? ", with Route 53's usual settings"
+                                                                : ", with your own records");
     if (delay != NULL)
         buf_printf(to, ". It includes the runbook's delay of %s", delay);
 }
@@ -154,8 +154,12 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
     buf_append_u8(&text, '.');
     if (kind == OBJECTIVE_RPO && worst.open && objective.result == OBJECTIVE_MISSED)
         buf_append_text(&text, " More may be lost than Tidemark could count.");
+    else if (worst.run != NULL && worst.run->by_check)
+        buf_printf(&text,
+                   " That figure is within your %s, but the check `%s` failed for another reason.",
+                   objective.name, kind == OBJECTIVE_RTO ? "recovery" : "rpo");
     else if (objective.result == OBJECTIVE_UNKNOWN)
-        buf_append_text(&text, " A run did not show enough to decide.");
+        buf_append_text(&text, " Tidemark saw too little to decide.");
     objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));
     objective.text = bytes_copy_text(&comparison->arena, buf_view(&text));
     comparison->objectives[comparison->objective_count++] = objective;

@@ -215,9 +215,11 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
         const enum check_result result =
             row->checks[i == OBJECTIVE_RTO ? CHECK_RECOVERY : CHECK_RPO].result;
         struct row_objective *objective = &row->objectives[i];
-        if (objective->result != OBJECTIVE_UNSET && objective->result != OBJECTIVE_MISSED &&
-            result != CHECK_PASSED && !has_other_threshold(outcome, i))
-            objective->result = result == CHECK_FAILED ? OBJECTIVE_MISSED : OBJECTIVE_UNKNOWN;
+        if (objective->result == OBJECTIVE_UNSET || objective->result == OBJECTIVE_MISSED ||
+            result == CHECK_PASSED || has_other_threshold(outcome, i))
+            continue;
+        objective->by_check = objective->result == OBJECTIVE_MET && result == CHECK_FAILED;
+        objective->result = result == CHECK_FAILED ? OBJECTIVE_MISSED : OBJECTIVE_UNKNOWN;
     }
     for (size_t i = 0; i < OBJECTIVE_COUNT; i++)
         if (row->objectives[i].result != OBJECTIVE_UNSET && outcome->exit == OUTCOME_HARNESS)

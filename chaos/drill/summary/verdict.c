@@ -32,8 +32,8 @@ static void append_harms(const struct row *row, struct buf *to)
     for (size_t doubtful = 0; doubtful < 2; doubtful++)
         for (size_t harm = 0; harm < HARM_COUNT; harm++)
             if (row->affected[harm][doubtful] > 0)
-                buf_printf(to, "%s%s %s%s", to->len > 0 ? ", " : "",
-                           text_count(row->affected[harm][doubtful]).text,
+                buf_printf(to, "%swrites of %s were %s%s", to->len > 0 ? ", and " : "",
+                           text_counted(row->affected[harm][doubtful], "operation").text,
                            doubtful ? "perhaps " : "", affected_harms[harm]);
 }
 
@@ -48,12 +48,13 @@ static void add_affected(struct comparison *comparison)
         append_harms(row, &harms);
         if (harms.len == 0)
             continue;
-        buf_printf(&text, " Outage %s: %s.", row->name, buf_text(&harms));
+        buf_printf(&text, " In the outage %s, %s.", row->name, buf_text(&harms));
         worst = worst == NULL || row_is_worse(row, worst) ? row : worst;
     }
     if (worst == NULL)
         return;
-    buf_printf(&text, " Each outage's folder lists them, such as %s/" REPORT_AFFECTED_NAME ".",
+    buf_printf(&text,
+               " Each outage's folder lists these operations, as in %s/" REPORT_AFFECTED_NAME ".",
                worst->folder);
     overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
 }
@@ -130,11 +131,12 @@ static void add_unset_objectives(struct comparison *comparison)
 {
     for (uint32_t i = 0; i < comparison->objective_count; i++)
         if (comparison->objectives[i].threshold == NULL)
-            overview_add(
-                &comparison->untested, "plain", "Not tested",
-                strcmp(comparison->objectives[i].name, "RTO") == 0
-                    ? "No RTO is set, so a recovery only had to come before the outage ended."
-                    : "No RPO is set, so an eventual table may lose any number of writes.");
+            overview_add(&comparison->untested, "plain", "Not tested",
+                         strcmp(comparison->objectives[i].name, "RTO") == 0
+                             ? "No RTO is set, so the drill only checked that users were served "
+                               "again before each outage ended."
+                             : "No RPO is set, so the drill does not fail for writes that had not "
+                               "replicated.");
 }
 
 void comparison_conclude(struct comparison *comparison, bool interrupted,

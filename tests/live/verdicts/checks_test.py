@@ -15,8 +15,7 @@ from lib.drill import HARNESS, PASS, SLOW, WRONG
 from lib.sandbox import Workplace
 
 CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "responses", "triggers", "homes", "crashes", "check"]
-# `order` fails over. `like` writes one item in both Regions, and `the report` stays in the first.
-PROGRAM = """
+CALLS = """
 import http.client, itertools, json, os, sys, time
 def put(region, table, key):
     try:
@@ -35,10 +34,19 @@ def operation(name, work):
     with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
         print(json.dumps({"name": name, "start": start, "end": time.time(), "ok": ok}), file=file)
 here, there = sys.argv[1:]
+"""
+# `order` fails over. `like` writes one item in both Regions, and `the report` stays in the first.
+PROGRAM = CALLS + """
 for n in map(str, itertools.count()):
     operation("order", lambda: put(here, "orders", n) or put(there, "orders", n))
     operation("like", lambda: put(here, "likes", "one") | put(there, "likes", "one"))
     operation("the report", lambda: put(here, "orders", "report " + n))
+    time.sleep(0.05)
+"""
+# Only its first writes go to the Region that fails, so the outage loses none.
+BURST = CALLS + """
+for n in itertools.count():
+    operation("order", lambda: put(here if n < 5 else there, "orders", str(n)))
     time.sleep(0.05)
 """
 
@@ -56,14 +64,14 @@ class Waivers(unittest.TestCase):
         self.place = Workplace(self)
         self.out = self.place.folder / "out"
 
-    def drill(self, code, accept, outages="crash"):
+    def drill(self, code, accept, outages="crash", program=PROGRAM, options=()):
         files = {"tables.json": {"Resources": {name: table(name) for name in ("orders", "likes")}},
                  "tidemark.yaml": {"tables": "tables.json", "durability": "os", "drill": {
                      "before": "2s", "for": "2s", "after": "3s", "outages": outages, "accept": accept, "jobs": 1,
-                     "exec": [sys.executable, "-S", "-c", PROGRAM, USA, EUROPE]}}}
+                     "exec": [sys.executable, "-S", "-c", program, USA, EUROPE]}}}
         for name, content in files.items():
             (self.place.folder / name).write_text(json.dumps(content))
-        came, output = self.place.run("drill", "--out", "out", "--quiet")
+        came, output = self.place.run("drill", "--out", "out", "--quiet", *options)
         self.assertEqual(came, code, output)
         return json.loads((self.out / "outages.json").read_text())
 
@@ -88,6 +96,12 @@ class Waivers(unittest.TestCase):
         self.assertGreater(summary["rows"][0]["figures"]["lost_updates"], 0)
         self.assertEqual(self.place.run("chaos", "recheck", "out/crash", "--out", "again")[0], PASS)
         notes.one(notes.of_run(self.place.folder / "again"), "waived", waiver="overwrites=likes")
+
+    def test_an_rpo_that_an_earlier_outage_would_miss_names_its_check(self):
+        summary = self.drill(WRONG, ["recovery"], program=BURST, options=("--rpo", "100ms", "--before", "4s"))
+        rpo, = (each for each in summary["objectives"] if each["name"] == "RPO")
+        self.assertEqual((summary["rows"][0]["figures"]["stranded_count"], rpo["result"]), (0, "missed"))
+        self.assertIn("`rpo`", rpo["text"])
 
     def test_a_waiver_of_an_unknown_table_ends_the_drill(self):
         first, second = self.drill(HARNESS, ["overwrites", "overwrites=lieks"], "crash,hang")["rows"]

@@ -83,7 +83,7 @@ class Python(Served):
 
     def test_a_handler_whose_retries_outlast_its_timeout_does_not_pass(self):
         run = self.drill(SLOW, 25) / "out/crash"
-        notes.one(notes.of_run(run), "no_recovery")
+        self.assertIsNone(notes.one(notes.of_run(run), "failover")["duration"]["at_most"])
         self.assertIn("Task timed out after 2.00 seconds", (run / f"service-{EUROPE}.log").read_text())
 
 

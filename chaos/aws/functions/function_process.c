@@ -293,8 +293,9 @@ struct function_process *function_process_start(const struct function_pool_confi
         free(process);
         return NULL;
     }
+    const uint16_t id = region_id_find(bytes_text(region)); /* started by hand, it may have none */
     buf_printf(&process->arn, "arn:%s:lambda:%s:%s:function:%s",
-               region_id_partition(region_id_find(bytes_text(region)))->name, region,
+               id != REGION_ID_NONE ? region_id_partition(id)->name : "aws", region,
                config->account, json_get_text(config->function, "name"));
     check(uv_timer_init(&config->loop->uv, &process->timer) == 0);
     check(uv_pipe_init(&config->loop->uv, &process->output, 0) == 0);

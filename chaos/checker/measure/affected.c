@@ -166,7 +166,9 @@ static void judge_drop(struct study *study, const struct operation *row,
                                                      trace->items - trace->unfinished < items);
     const bool has_worker = habit->lag_ns > OPERATION_CLOCK_MARGIN_NS;
     const bool may_be_queued = has_worker && habit->last_ns < row->start_ns;
-    if (has_fewer && !was_refused(study, row, trace) && !is_cut_short(study, row))
+    /* Excuse a worker whose job may be the lost write itself, as it is for a stream's function. */
+    const bool lost_job = habit->lag_ns > 0 && affected_was_lost(&study->tracer);
+    if (has_fewer && !lost_job && !was_refused(study, row, trace) && !is_cut_short(study, row))
         affected_add(&study->tracer, HARM_DROPPED,
                      trace->unsure || may_be_queued || evidence->versions->ids_cut ||
                          evidence->direct_writes > 0);

@@ -92,6 +92,8 @@ struct affected_trace affected_trace(struct affected_tracer *tracer, const struc
 void affected_add_losses(struct affected_tracer *tracer);
 /* Whether one of its writes had not replicated when its Region stopped serving. */
 bool affected_was_stranded(const struct affected_tracer *tracer);
+/* Whether one of its writes was lost with its Region's data. */
+bool affected_was_lost(const struct affected_tracer *tracer);
 /* Adds it with the items that it has counted if it is duplicated, or else has failed to write. */
 void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful);
 

@@ -357,6 +357,14 @@ bool affected_was_stranded(const struct affected_tracer *tracer)
     return false;
 }
 
+bool affected_was_lost(const struct affected_tracer *tracer)
+{
+    for (uint32_t i = 0; i < tracer->write_count; i++)
+        if (tracer->fates[index_of(tracer, &tracer->writes[i])].harm == HARM_LOST)
+            return true;
+    return false;
+}
+
 void affected_add(struct affected_tracer *tracer, enum harm harm, bool doubtful)
 {
     uint32_t *writes;

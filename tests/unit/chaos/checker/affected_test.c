@@ -183,6 +183,9 @@ static void a_worker_may_write_later(void **state)
     /* The job of f dies with its Region, and must not make one item usual. */
     assert_affected(play("aP0._P1 bP0.P1 cP0.P1 dP0.P1 eP0.P1 ___ fP0. [ ] ___ gP0.P1"),
                     "f dropped 0");
+    /* The job of f is its first write, and is lost. The job of g was there to be done. */
+    assert_affected(play("aP0._P1 bP0.P1 cP0.P1 dP0.P1 eP0.P1 ___ gP2. > fP3. [ # ] ___ ~ hP0.P1"),
+                    "g dropped 0, f lost 1");
     /* The program ends while its worker, which is as slow as the outage, still has a job. */
     assert_affected(play("a. b. c. d. e. [ ] f. _ aP0 bP0 cP0 dP0 eP0 fP0 g."), "");
 }

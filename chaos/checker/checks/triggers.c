@@ -104,12 +104,24 @@ static struct strong_write *list_strong_writes(const struct evidence *evidence, 
     return writes;
 }
 
+/* Returns the Regions that have served users. Only a service's requests tell that. */
+static uint64_t find_used_regions(const struct evidence *evidence)
+{
+    const struct operation_log *requests = evidence_requests(evidence);
+    uint64_t used = requests->source == OPERATIONS_OF_BALANCER ? 0 : UINT64_MAX;
+    operations_each(row, requests)
+        used |= (uint64_t)(row->outcome == OPERATION_OK) << row->region;
+    return used;
+}
+
 /* Counts the changes made outside a failing Region, if the function handled none of them, and some
- * of that Region's own. */
+ * of that Region's own. Leaves out a Region without users, because the filter may be meant to skip
+ * all that is written there, such as heartbeats. */
 static uint64_t count_ignored_elsewhere(const struct evidence *evidence,
                                         const struct evidence_function *function)
 {
     uint64_t made[SCENARIO_REGIONS_MAX] = {0}, served = 0;
+    const uint64_t used = find_used_regions(evidence);
     uint32_t write_count;
     struct strong_write *writes cleanup(array_free) =
         list_strong_writes(evidence, function->table, &write_count);
@@ -128,7 +140,7 @@ static uint64_t count_ignored_elsewhere(const struct evidence *evidence,
         const struct evidence_fault *fault = &evidence->faults[i];
         uint64_t count = 0;
         for (uint8_t region = 0; region < SCENARIO_REGIONS_MAX; region++)
-            count += fault->regions >> region & 1 ? 0 : made[region];
+            count += (used & ~fault->regions) >> region & 1 ? made[region] : 0;
         if (!fault->refused && (served & ~fault->regions) == 0 && count > 0)
             return count;
     }

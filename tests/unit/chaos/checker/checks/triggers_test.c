@@ -177,6 +177,22 @@ static void the_journal_says_where_a_strong_change_was_made(void **state)
     }
 }
 
+static void a_filter_may_skip_what_a_region_without_users_writes(void **state)
+{
+    (void)state;
+    for (uint8_t users = US; users <= EU; users++) {
+        struct replicas *model = begin(VERB_API_ERROR);
+        struct operation request = operation_make(OPERATION_OK, STOP_NS, STOP_NS + MS, 0);
+        request.region = users & 1;
+        model->evidence.operations.source = OPERATIONS_OF_BALANCER;
+        assert_true(operation_log_add(&model->evidence.operations, request));
+        add(model, 1, US, MS, IN_US);
+        add(model, 2, EU, MS, 0);
+        expect_of(&model->evidence, users == US ? CHECK_PASSED : CHECK_FAILED, users != US);
+        replicas_free(model);
+    }
+}
+
 enum program { CORRECT, DISCARDS, UNFILTERED, CREATES_TWICE, ONLY_IN_US, PROGRAM_COUNT };
 
 /* Plays one order, and returns its entry in the ledger of damage. Each Region's trigger takes the
@@ -245,6 +261,7 @@ int main(void)
         cmocka_unit_test(changes_beyond_the_limit_are_a_gap),
         cmocka_unit_test(a_run_without_deliveries_is_unknown_if_it_had_functions),
         cmocka_unit_test(the_journal_says_where_a_strong_change_was_made),
+        cmocka_unit_test(a_filter_may_skip_what_a_region_without_users_writes),
         cmocka_unit_test(drawn_deliveries_agree_with_their_ledger),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

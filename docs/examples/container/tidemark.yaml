@@ -4,6 +4,6 @@ sandbox: true
 allow_port: redis:6379
 service: {exec: [/app/server], health: /health, preset: quick}
 drill:
-  jobs: 8
+  jobs: 4
   requests: [POST /orders]
   rto: 15s

@@ -191,7 +191,7 @@ NOTE(DAX_STALE, WARNING, HIDE, "DAX", "{count} of its responses missed a write t
      "or went around it.< The oldest missed write was {age} old.>")
 NOTE(ASSUMED, FIGURE, ASSUMED, "Assumed",
      "Round trip between Regions {round_trips}<, replication lag {lag}>"
-     "< (actual median {median_lag})>.")
+     "< (it varies, and its median in this run was {median_lag})>.")
 NOTE(REPLICAS_ASSUMED, FIGURE, ASSUMED, "Assumed", "Your files have tables with only one Region. "
      "For this run, each got a replica in {regions} (--replicate).")
 NOTE(LAG_OVERFLOW, WARNING, REMARK, "Assumed",
@@ -529,8 +529,11 @@ FLAW(CONTROL,
 CAUSE(CAUSE_OUTAGE_SHORT, "Your health checks and DNS TTL need up to {needed} to move all users, "
       "but the outage lasted only {duration}.", "Make the outage longer than {needed}, with --for.")
 CAUSE(CAUSE_FAILED_ELSEWHERE, "Your service in {region} failed too, although the outage was in "
-      "{lost}.< Its last error: {error}.>< Its calls to DynamoDB went to {lost}.{-called}>",
-      "<Let each instance call DynamoDB in its own Region, which is in AWS_REGION.{-called}>")
+      "{lost}.< Its last failure there: {error}.>< Its calls to DynamoDB went to "
+      "{lost}.{-called}>< A redirect is a failure if that request got no such redirect before the "
+      "outage.{-redirect}>",
+      "<Let each instance call DynamoDB in its own Region, which is in AWS_REGION. {-called}><If "
+      "the redirect leads to a login, make your sessions valid in all Regions.{-redirect}>")
 CAUSE(CAUSE_THROTTLED, "During the outage, " THROTTLED ", retries included.",
       "Give that replica and its indexes enough capacity for all users. Auto scaling takes "
       "minutes, so raise its minimum.")
@@ -627,7 +630,8 @@ DOUBT(NAME_UNTRIED, REASON, "No operation named {name} ran from start to end dur
 DOUBT(SLOW_BEFORE, REASON, "Even before any fault, operations named {name} took up to {duration}, "
       "which is longer than your threshold allows. So Tidemark cannot tell whether the failover "
       "was in time.",
-      "Report each step that a user waits for as its own operation, or raise the threshold.")
+      "Split such an operation into the steps that a user waits for, and report each step "
+      "separately. Or raise the threshold.")
 DOUBT(REGION_UNTESTED, REASON, "The program had read or written no item in {region} before the "
       "outage, so no failover was tested.",
       "Use {region} in the program, or set --lose to the Region that the program does use.")

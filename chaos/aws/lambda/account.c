@@ -158,9 +158,10 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
                    "inaccessible, or were forced out of the global table.",
                    text_counted(counts->stranded, "change").text);
     if (counts->lost > 0) {
-        buf_append_text(to, " The lost changes were handled in ");
+        buf_append_text(
+            to, " So the function has acted on writes that no longer exist. It handled them in ");
         name_regions(audit, counts->lost_regions, to);
-        buf_append_text(to, ", and no running Region has them.");
+        buf_append_u8(to, '.');
     }
 }
 

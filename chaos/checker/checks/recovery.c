@@ -152,14 +152,18 @@ static void judge_name(struct check_finding *finding, uint8_t name)
     if (last.to_ns != 0 &&
         (finding->count == before || found->figures.names[name].counts[OPERATION_OK] > 0))
         add(finding, is_sure ? CHECK_FAILED : CHECK_UNKNOWN, text,
-            outcome_text(outcome, "The run ended while %s had been failing for %s.", text,
-                         text_duration(last.to_ns - last.from_ns).text),
+            outcome_text(outcome,
+                         "%s was still failing at the end of the run, after the outage was over. "
+                         "It had been failing for %s.",
+                         text, text_duration(last.to_ns - last.from_ns).text),
             FAILBACK_ADVICE);
     const uint64_t hang_ns = found->figures.names[name].last_hang_ns;
     if (hang_ns != 0 && finding->result == CHECK_PASSED)
         add(finding, CHECK_UNKNOWN, text,
-            outcome_text(outcome, "The run ended while %s had been waiting for %s.", text,
-                         text_duration(hang_ns).text),
+            outcome_text(outcome,
+                         "%s was still waiting at the end of the run, after the outage was over. "
+                         "It had been waiting for %s.",
+                         text, text_duration(hang_ns).text),
             FAILBACK_ADVICE);
 }
 

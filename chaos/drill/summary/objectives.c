@@ -88,6 +88,10 @@ static void append_worst_time(struct worst worst, struct buf *to)
         (shown == NULL || (double)worst.stayed_ns >= shown->time.least - 1e9))
         buf_printf(to, " (worst: no recovery within %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text);
+    else if (worst.stayed_ns > 0)
+        buf_printf(to, " (worst: no recovery within %s, and a user waited %s)",
+                   facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text,
+                   comparison_range_text(METRIC_FAILOVER, shown->time).text);
     else if (shown != NULL && size_of(shown->time) > 0)
         buf_printf(to, " (worst: %s)", comparison_range_text(METRIC_FAILOVER, shown->time).text);
 }
@@ -105,7 +109,7 @@ static void append_routing(const json_t *settings, struct buf *to)
         buf_printf(to, ". It includes the runbook's delay of %s", delay);
 }
 
-static void append_worst_loss(struct worst worst, bool has_threshold, struct buf *to)
+static void append_worst_loss(struct worst worst, struct buf *to)
 {
     const struct phrase lag = facts_text(METRIC_RPO_TIME, (double)worst.lag_ns);
     if (worst.run == NULL || !worst.run->count.measured)
@@ -114,12 +118,12 @@ static void append_worst_loss(struct worst worst, bool has_threshold, struct buf
                comparison_range_text(METRIC_RPO_COUNT, worst.run->count).text,
                worst.run->count.most == 1 ? "" : "s");
     if (worst.run->count.least > 0)
-        buf_printf(to, ", %s", comparison_range_text(METRIC_RPO_TIME, worst.run->time).text);
+        buf_printf(to, ", the oldest %s old",
+                   comparison_range_text(METRIC_RPO_TIME, worst.run->time).text);
     if (worst.lag_ns == 0)
         buf_append_u8(to, ')');
     else
-        buf_printf(to, has_threshold ? "), if replication lags by %s" : ", with a lag of %s)",
-                   lag.text);
+        buf_printf(to, "), if replication lags by %s", lag.text);
 }
 
 static void add_objective(struct comparison *comparison, enum objective_kind kind)
@@ -143,16 +147,18 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         append_result(&objective, comparison->rows.count, &text);
     } else {
         objective = (struct objective){objective.name, .outages = objective.outages};
-        buf_printf(&text, "no objective is set: add --%s", kind == OBJECTIVE_RTO ? "rto" : "rpo");
+        buf_append_text(&text, "measured without an objective");
     }
     if (kind == OBJECTIVE_RTO)
         append_worst_time(worst, &text);
     else
-        append_worst_loss(worst, objective.threshold != NULL, &text);
+        append_worst_loss(worst, &text);
     if (kind == OBJECTIVE_RTO)
         append_routing(comparison->settings, &text);
     buf_append_u8(&text, '.');
-    if (kind == OBJECTIVE_RPO && worst.open && objective.result == OBJECTIVE_MISSED)
+    if (objective.threshold == NULL)
+        buf_printf(&text, " To set an objective, add --%s.", kind == OBJECTIVE_RTO ? "rto" : "rpo");
+    else if (kind == OBJECTIVE_RPO && worst.open && objective.result == OBJECTIVE_MISSED)
         buf_append_text(&text, " More may be lost than Tidemark could count.");
     else if (worst.run != NULL && worst.run->by_check)
         buf_printf(&text,

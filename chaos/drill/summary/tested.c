@@ -161,7 +161,9 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
         buf_printf(to, ", and its row shows the worst of %u runs", repeat);
     buf_printf(to, ".%s%s", links != NULL ? " " : "", links != NULL ? links : "");
     if (repeat == 1 && by_chance != NULL)
-        buf_printf(to, " The result of `%s` varies from run to run: try it with --repeat 4.",
+        buf_printf(to,
+                   " The outage `%s` fails requests at random, so its result varies. Add --repeat "
+                   "4 to run it several times.",
                    by_chance);
 }
 
@@ -200,8 +202,8 @@ static void add_functions(struct comparison *comparison, json_t *stacks)
         config_list_names(files, &text);
         buf_append_u8(&text, '.');
         overview_add(&comparison->untested, "plain", "Not tested",
-                     "The functions ran without their IAM roles, and could import this machine's "
-                     "packages.");
+                     "Your functions' IAM permissions were not checked. Nor was their packaging: a "
+                     "library that is missing from your build may be found on this machine.");
     }
     add_line(comparison, "Functions", &text);
     json_each_member(sentence, value, untested)

@@ -2,6 +2,7 @@
 /* Finds in the load balancer's log why a service's users stayed in the lost Region for too long. */
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/checker/measure/measure.h"
 #include "chaos/report/summary/causes.h"
 
@@ -59,8 +60,11 @@ void causes_add_failed_elsewhere(const struct causes *causes, uint8_t region, co
     const char *name = facts_region(causes->outcome, region);
     if (json_has_text(note_find(causes->summary->notes, NOTE_CAUSE_THROTTLED), "region", name))
         return;
+    struct bytes status = bytes_text(error != NULL ? error : "");
+    const bool is_redirect = text_take_prefix(&status, "status 3");
     note_add(causes->summary, NOTE_CAUSE_FAILED_ELSEWHERE, name,
-             facts_region(causes->outcome, causes->lost), error, has_called_lost(causes, region));
+             facts_region(causes->outcome, causes->lost), error, has_called_lost(causes, region),
+             is_redirect);
 }
 
 static void add_flapping(const struct causes *causes)

@@ -279,7 +279,7 @@ class Runs(Case):
         def page(*words):
             self.command("sim", "--report", "page.html", "--scenario", *words)
             return (self.folder / "page.html").read_text()
-        self.assertRegex(page(self.scenario(), "--realistic"), r"(?s)70 ms.*600 ms.*median [4-8]\d\d ms.*--realistic")
+        self.assertRegex(page(self.scenario(), "--realistic"), r"(?s)70 ms.*600 ms.*median\D+[4-8]\d\d ms.*--realistic")
         self.assertRegex(page(self.scenario({"do": "replication.lag", "region": "all", "delay": "350ms"})),
                          r"median 3[4-6]\d ms")
         self.assertIn("--scenario", self.command("sim", "--realistic", status=2))

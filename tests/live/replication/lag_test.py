@@ -281,7 +281,7 @@ class Runs(Case):
             return (self.folder / "page.html").read_text()
         self.assertRegex(page(self.scenario(), "--realistic"), r"(?s)70 ms.*600 ms.*median\D+[4-8]\d\d ms.*--realistic")
         self.assertRegex(page(self.scenario({"do": "replication.lag", "region": "all", "delay": "350ms"})),
-                         r"median 3[4-6]\d ms")
+                         r"median\D+3[4-6]\d ms")
         self.assertIn("--scenario", self.command("sim", "--realistic", status=2))
 
     def test_a_drill_copies_only_the_times_that_the_user_has_set(self):

@@ -102,7 +102,7 @@ static void append_routing(const json_t *settings, struct buf *to)
     const char *delay = json_get_text(settings, "runbook_delay");
     if (json_get_text(settings, "routing") != NULL)
         buf_append_text(
-            to, json_has_text(settings, "routing", "quick") ? ", with the routing preset `quick`"
+            to, json_has_text(settings, "routing", "quick")     ? ", with the quick routing preset"
                 : json_has_text(settings, "routing", "route53") ? ", with Route 53's usual settings"
                                                                 : ", with your own records");
     if (delay != NULL)

@@ -17,7 +17,7 @@ from pathlib import Path
 from lib.browser import Browser
 from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, USA, Cluster, wait_until
 
-CONSOLE_WIDTH, REPORT_WIDTH, DRILL_HEIGHT = 1280, 1100, 700
+CONSOLE_WIDTH, REPORT_WIDTH, DRILL_HEIGHT = 1280, 1100, 790
 SHOP = "docs/examples/shop"
 BOTTOM = "return Math.ceil(document.getElementById(arguments[0]).getBoundingClientRect().bottom) + 12"
 

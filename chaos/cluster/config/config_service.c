@@ -154,6 +154,34 @@ static bool read_functions(struct config *config, struct buf *error)
     return put(service->mapping, bytes_literal("exec"), SERVICE_OF_TEMPLATE, error);
 }
 
+static json_t *read_routing(const struct config *config, bool is_optional, bool with_notes,
+                            struct buf *error)
+{
+    const struct templates_request request = {&config->sources,        config->regions[0],
+                                              &config->accounts,       config_region_set(config),
+                                              config->service.mapping, is_optional,
+                                              .with_notes = with_notes};
+    return config_read_routing(&request, error);
+}
+
+/* Keeps the path of the files' health checks in a drill whose preset replaces their records. The
+ * checks would otherwise only connect, and blame a service that has a good one. Records that cannot
+ * be played give no path, and no error, because the preset is the way around them. */
+static bool keep_health_of_files(struct config *config, struct buf *error)
+{
+    json_t *mapping = config->service.mapping;
+    if (!config->service.as_deployed || json_object_size(mapping) == 0 ||
+        json_object_get(mapping, "health") != NULL)
+        return true;
+    struct buf ignored cleanup(buf_deinit) = {0};
+    json_t *of_files cleanup(json_release) = read_routing(config, true, false, &ignored);
+    json_t *path = json_object_get(of_files, "health");
+    if (path == NULL)
+        return true;
+    json_object_set(mapping, "health", path);
+    return config_parse_service(config, error);
+}
+
 bool config_read_service(struct config *config, struct buf *error)
 {
     struct config_service *service = &config->service;
@@ -175,17 +203,12 @@ bool config_read_service(struct config *config, struct buf *error)
         return text_fail(error, "\n");
     if (!service->is_quiet)
         container_client_warn(service->settings.exec, "service", false);
-    if (service->settings.zone != NULL ||
-        (is_unset ? json_object_get(service->mapping, "policy") != NULL
-                  : service->settings.preset != SERVICE_TEMPLATE))
+    if (service->settings.zone != NULL)
         return true;
-    const struct templates_request request = {&config->sources,
-                                              config->regions[0],
-                                              &config->accounts,
-                                              config_region_set(config),
-                                              service->mapping,
-                                              is_unset,
-                                              .with_notes = !service->is_quiet};
-    return json_object_update_new(service->mapping, config_read_routing(&request, error)) == 0 &&
+    if (is_unset ? json_object_get(service->mapping, "policy") != NULL
+                 : service->settings.preset != SERVICE_TEMPLATE)
+        return keep_health_of_files(config, error);
+    return json_object_update_new(service->mapping,
+                                  read_routing(config, is_unset, !service->is_quiet, error)) == 0 &&
            config_parse_service(config, error);
 }

@@ -58,6 +58,12 @@ class Template(unittest.TestCase):
         self.assertEqual(self.printed("t.yaml", "ttl=5s,template", "--health", "/mine", "--parameters", "Stage=test"),
                          ["/mine", "30s", "2", "5s", 2])
 
+    def test_a_preset_replaces_the_records_and_keeps_their_health_path(self):
+        for options, path in ((), "/ready"), (("--health", "/mine"), "/mine"):
+            printed = self.tidemark(0, *self.drill(FIXTURES / "cdk.out", "quick", "--print", *options)).stdout
+            service = json.loads(printed)["service"]
+            self.assertEqual((service["health"], service.keys() & {"records", "ttl"}), (path, set()))
+
     def test_a_template_from_windows_with_numbers_in_quotes_gives_the_same(self):
         quoted = re.sub(r"(?<= )(\d+)(?=[],}\n])", r'"\1"', TEMPLATE)
         (self.folder / "saved.yaml").write_text(quoted, encoding="utf-8-sig", newline="\r\n")

@@ -218,6 +218,11 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
     buf_append_text(&text, scenario->cluster.sandbox ? "" : " It ran without the sandbox.");
     add_line(comparison, "Scope", &text);
     add_other_regions(comparison, scenario);
+    if (scenario->service.regions != 0 && scenario->service.zone == NULL)
+        overview_add(
+            &comparison->untested, "plain", "Not tested",
+            "Your own Route 53 records were not used, so a mistake in them goes unnoticed. "
+            "To test them, list their template under `tables`, and add --routing template.");
     append_service(scenario, &text);
     add_line(comparison, "Service", &text);
     add_functions(comparison, plan->stacks);

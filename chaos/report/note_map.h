@@ -617,9 +617,9 @@ DOUBT(OPERATIONS_CEASED, REASON,
       "Keep the load running until the outage is over.")
 DOUBT(OPERATIONS_STALLED, REASON, "The program ran no operation named {name} for {duration} of "
       "the outage, which is unusual for it. Its users may have waited that long.",
-      "Keep running these operations in another Region. If they wait in a queue, report the time "
-      "at which each one arrived as its `start`. If such pauses are normal, raise --before, so "
-      "that Tidemark sees one before the outage.")
+      "Keep these operations running in another Region. If an operation waits in a queue, set its "
+      "`start` to the time when it was queued. If such a pause is normal, lengthen the time "
+      "before the outage (--before), so that Tidemark sees the pause there too.")
 DOUBT(OPERATIONS_SPARSE, REASON,
       "There were too few operations< named {name}> for an exact failover time. It was at most "
       "{at_most}, and at least {at_least}.", "Start operations more often, also after errors.")

@@ -365,7 +365,8 @@ void wiring_add_target_check(struct wiring *wiring, const struct route53_resourc
         return;
     }
     const char *id = wiring_id(wiring, making.route);
-    if (!begin(&making, group != NULL ? id : wiring_text(wiring, "the target of %s", id), ids))
+    if (!begin(&making, group != NULL ? id : wiring_text(wiring, "EvaluateTargetHealth of %s", id),
+               ids))
         return;
     put(&making, "region", region);
     (is_gateway ? make_gateway : make_group)(&making);

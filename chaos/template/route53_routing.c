@@ -37,8 +37,8 @@ static const char *find_unplayable(const struct route53_resource *route)
     if (route->kind == ROUTE53_ACCELERATOR)
         return "Tidemark does not play Global Accelerator";
     if (route53_has(route, ROUTE53_ORIGIN_GROUP))
-        return "Tidemark does not play an origin group of CloudFront, which moves only GET, HEAD "
-               "and OPTIONS, and never a write";
+        return "Tidemark cannot simulate an origin group of CloudFront. On AWS, such a group fails "
+               "over only GET, HEAD and OPTIONS, so your writes would not fail over";
     if (route->kind == ROUTE53_RECORD && route->doubt != NULL)
         return route->doubt;
     return route53_has(route, ROUTE53_SET) && !route53_is_routed(route)

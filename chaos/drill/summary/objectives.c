@@ -162,7 +162,8 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         buf_append_text(&text, " More may be lost than Tidemark could count.");
     else if (worst.run != NULL && worst.run->by_check)
         buf_printf(&text,
-                   " That figure is within your %s, but the check `%s` failed for another reason.",
+                   " The outage's own result was within your %s, but the check `%s` failed for the "
+                   "reason under \"Fix first\" or \"Then\".",
                    objective.name, kind == OBJECTIVE_RTO ? "recovery" : "rpo");
     else if (objective.result == OBJECTIVE_UNKNOWN)
         buf_append_text(&text, " Tidemark saw too little to decide.");

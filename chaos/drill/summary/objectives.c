@@ -89,7 +89,7 @@ static void append_worst_time(struct worst worst, struct buf *to)
         buf_printf(to, " (worst: no recovery within %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text);
     else if (worst.stayed_ns > 0)
-        buf_printf(to, " (worst: no recovery within %s, and a user waited %s)",
+        buf_printf(to, " (worst: no recovery within %s, and users were affected for %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text,
                    comparison_range_text(METRIC_FAILOVER, shown->time).text);
     else if (shown != NULL && size_of(shown->time) > 0)

@@ -293,7 +293,8 @@ struct function_process *function_process_start(const struct function_pool_confi
         free(process);
         return NULL;
     }
-    const uint16_t id = region_id_find(bytes_text(region)); /* started by hand, it may have none */
+    /* Use the partition `aws` if AWS_REGION is unset or unknown, as in a start by hand. */
+    const uint16_t id = region_id_find(bytes_text(region));
     buf_printf(&process->arn, "arn:%s:lambda:%s:%s:function:%s",
                id != REGION_ID_NONE ? region_id_partition(id)->name : "aws", region,
                config->account, json_get_text(config->function, "name"));

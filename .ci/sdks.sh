@@ -10,7 +10,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 . .ci/packages.sh
 . .ci/cache.sh
 tools=$PWD/build/sdks
-go_oldest=go1.26 go_pinned=go1.27.3 # staticcheck sets the oldest
 staticcheck=honnef.co/go/tools/cmd/staticcheck@v0.8.2
 gradle=9.3.1
 copy_dependencies=org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-dependencies
@@ -18,7 +17,7 @@ copy_dependencies=org.apache.maven.plugins:maven-dependency-plugin:3.11.0:copy-d
 # Makes build/sdks/NAME a link to the folder that `FUNCTION FOLDER PINS` fills.
 provide() { # provide NAME FUNCTION PINS
     local folder
-    folder=$({ cat "$3" .ci/sdks.sh && /usr/bin/python3 --version; } | cached "$@")
+    folder=$({ cat "$3" .ci/sdks.sh && python3 --version; } | cached "$@")
     rm -rf "${tools:?}/$1"
     ln -s "$folder" "$tools/$1"
 }
@@ -28,30 +27,11 @@ jars() { mvn --batch-mode --quiet --file "$2" "$copy_dependencies" -DoutputDirec
 older_jars() { jars "$@" -Dsdk.version=2.40.2; } # from before AWS changed the default retries
 
 venv() {
-    /usr/bin/python3 -m venv "$1" && "$1/bin/pip" install --quiet --no-deps --requirement "$2" && "$1/bin/pip" check
+    python3 -m venv "$1" && "$1/bin/pip" install --quiet --no-deps --requirement "$2" && "$1/bin/pip" check
 }
 
 conda_gradle() {
     micromamba create --quiet --yes --prefix "$1" --override-channels --channel conda-forge --no-deps "gradle=$gradle"
-}
-
-go_is_at_least() { printf '%s\n' "$1" "$(go env GOVERSION)" | sort --check=quiet --version-sort; }
-
-# Prints the folder of a Go that is new enough. A Go before 1.21, as in Debian 12, does not know GOTOOLCHAIN. It
-# fetches the same toolchain as a plain module, whose files are not executable.
-find_go() {
-    local module folder
-    if go_is_at_least $go_oldest; then
-        go env GOROOT
-    elif go_is_at_least go1.21; then
-        GOTOOLCHAIN=$go_pinned go env GOROOT
-    else
-        module=golang.org/toolchain@v0.0.1-$go_pinned.linux-$(go env GOHOSTARCH)
-        folder=$(go env GOMODCACHE)/$module
-        go mod download "$module"
-        chmod -R +x "$folder/bin" "$folder/pkg/tool"
-        GOTOOLCHAIN=local "$folder/bin/go" env GOROOT
-    fi
 }
 
 install_tidy() {
@@ -79,8 +59,5 @@ install_sdks() {
 }
 
 mkdir -p "$tools/bin"
-rm -f "$tools"/bin/{go,gofmt}
-go_root=$(find_go)
-ln -s "$go_root"/bin/{go,gofmt} "$tools/bin"
 PATH=$tools/bin:$PATH
 for stage; do "install_$stage"; done

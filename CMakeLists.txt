@@ -1,11 +1,17 @@
 # One target per library; a link list is an arrow of the design and may only go down.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(tidemark VERSION 0.8.0 LANGUAGES C)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
   message(FATAL_ERROR "Tidemark runs on Linux. Use its container: see docs/start/macos-and-windows.md.")
 endif()
 
-set(CMAKE_C_STANDARD 17)
+if(NOT (CMAKE_C_COMPILER_ID STREQUAL "GNU" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 16) AND
+   NOT (CMAKE_C_COMPILER_ID STREQUAL "Clang" AND CMAKE_C_COMPILER_VERSION VERSION_GREATER_EQUAL 22))
+  message(FATAL_ERROR "Tidemark needs GCC 16 or clang 22, but found ${CMAKE_C_COMPILER_ID} ${CMAKE_C_COMPILER_VERSION}. "
+                      "Name a newer compiler in CC, and delete ${CMAKE_BINARY_DIR}.")
+endif()
+
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
 option(TIDEMARK_WERROR "Warnings are errors" OFF)
@@ -22,7 +28,7 @@ set(TIDEMARK_SANITIZE "" CACHE STRING "Passed to -fsanitize, such as address,und
 add_compile_options(-Wall -Wextra -Wpedantic -Wconversion -Wno-sign-conversion -Wshadow -Wswitch-enum
                     -Wmissing-prototypes -Wstrict-prototypes -Wvla -fno-omit-frame-pointer
                     -fvisibility=hidden)
-# Our integer constants are enumerators. Newer clang warns when one meets a double, which only C++ deprecates.
+# Our integer constants are enumerators. clang warns when one meets a double, which only C++ deprecates.
 add_compile_options($<$<C_COMPILER_ID:Clang>:-Wno-enum-float-conversion>)
 # A hash table without memory ends the program as every other allocation does, not by exit().
 add_compile_options("-Duthash_fatal(message)=abort()")
@@ -45,14 +51,7 @@ if(TIDEMARK_SANITIZE)
   add_link_options($<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-no-pie>)
   if(TIDEMARK_SANITIZE MATCHES address AND CMAKE_C_COMPILER_ID STREQUAL "Clang")
     add_link_options(LINKER:--gc-sections) # each exit would search an unused table of 4 MB for pointers
-    add_compile_definitions(__SANITIZE_ADDRESS__) # as gcc does
     add_compile_options(-fsanitize-address-destructor=none) # only a library that is unloaded needs it
-    if(CMAKE_C_COMPILER_VERSION VERSION_LESS 15) # it would compile this check into each function, and leave it off
-      add_compile_options(-fsanitize-address-use-after-return=never)
-    endif()
-    if(CMAKE_C_COMPILER_VERSION MATCHES "^14" AND CMAKE_C_FLAGS_DEBUG STREQUAL -g1) # it would track variables in vain
-      add_compile_options("SHELL:-mllvm -experimental-debug-variable-locations=false")
-    endif()
   endif()
 endif()
 if(TIDEMARK_TESTS AND NOT CMAKE_CROSSCOMPILING AND NOT CMAKE_C_FLAGS MATCHES "-flto")

@@ -289,5 +289,5 @@ int exchange_body_status(enum exchange_body outcome)
     case EXCHANGE_BODY_NO_ROOM:
         return 503;
     }
-    unreachable();
+    check_unreachable();
 }

@@ -281,7 +281,7 @@ void inbound_message(struct peer *peer, const struct wire_message *message)
         peer_close(peer, false, "message from the wrong side");
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- What the owner made durable ---- */

@@ -196,5 +196,5 @@ double lag_histogram_quantile_ms(const struct lag_histogram *histogram, uint64_t
         if (seen > 0 && (double)seen >= quantile * (double)total)
             return bucket_ms(bucket);
     }
-    unreachable();
+    check_unreachable();
 }

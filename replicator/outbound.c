@@ -106,7 +106,7 @@ void outbound_message(struct peer *peer, const struct wire_message *message)
         peer_close(peer, true, "message from the wrong side");
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Reading and sending ---- */

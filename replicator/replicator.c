@@ -294,7 +294,7 @@ static void dispatch(struct replicator *replicator, const struct replicator_inpu
     case REPLICATOR_TIMEOUT:
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Gives what was opened before the first step its time, which is now. */

@@ -242,7 +242,7 @@ struct bytes wire_encode(const struct wire_message *from, struct arena *arena)
     case WIRE_HEARTBEAT:
         return encode_list(from, arena);
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Decoding ---- */

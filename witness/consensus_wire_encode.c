@@ -250,5 +250,5 @@ struct bytes consensus_encode(const struct consensus_message *from, struct arena
     case MESSAGE_SNAPSHOT_RESPONSE:
         return encode_snapshot(from, &frame, arena);
     }
-    unreachable();
+    check_unreachable();
 }

@@ -129,7 +129,7 @@ static void judge_workload(struct judge *judge)
     case SCENARIO_WORKLOAD_COUNT:
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void judge_fates(struct judge *judge)

@@ -41,7 +41,7 @@ static void judge_table(struct outcome *outcome, const struct evidence_table *ta
                        name, regions);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void judge_tables(struct outcome *outcome, struct verdict *ret)

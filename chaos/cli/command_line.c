@@ -119,7 +119,7 @@ static const struct word_type *get_type(const char *name)
          type++)
         if (option_is_among(name, bytes_text(type->names)))
             return type;
-    unreachable();
+    check_unreachable();
 }
 
 static int take_word(struct invocation *invocation, int index)

@@ -44,7 +44,7 @@ static const char *dual_stack_domain(const struct region_partition *partition)
         return dual_stack;
     REGION_PARTITION_MAP(PARTITION)
 #undef PARTITION
-    unreachable();
+    check_unreachable();
 }
 
 static void list_forms(const struct service *service, uint16_t region, struct buf *to)

@@ -42,7 +42,7 @@ static const char *type_of(const struct embedded_file *file)
     for (size_t i = 0; i < array_len(types); i++)
         if (strcmp(file->extension, types[i][0]) == 0)
             return types[i][1];
-    unreachable();
+    check_unreachable();
 }
 
 void console_serve(const struct embedded_file *file, struct exchange *exchange)

@@ -219,7 +219,7 @@ static void explain(const struct mover *mover, struct buf *to)
     case HANDOVER_NONE:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Steps ---- */

@@ -125,7 +125,7 @@ struct story wide_next(struct wide *wide)
             shapes_append(&wide->chosen, wide->struck.at[i]);
         break;
     case WIDE_OVER:
-        unreachable();
+        check_unreachable();
     }
     return story_wide(wide->kind, wide->chosen, false);
 }

@@ -274,7 +274,7 @@ static bool pass_stage(struct door_try *attempt)
             door_call_give(call);
         return false;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void lead_on(struct door_try *attempt)

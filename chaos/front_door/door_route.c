@@ -323,5 +323,5 @@ struct region_process *door_route(struct door_route *route, struct exchange *exc
     case DOOR_FOUND:
         return region;
     }
-    unreachable();
+    check_unreachable();
 }

@@ -77,7 +77,7 @@ static const char *reason_fault(const struct history_op *op)
             return "a write of unknown fate whose outcome is not info";
         return op->outcome == HISTORY_OK ? "an operation that is ok, with a reason" : NULL;
     case HISTORY_REASON_COUNT:
-        unreachable();
+        check_unreachable();
     }
     return op->outcome == HISTORY_FAILED ? NULL : "a response that is certain, and not failed";
 }
@@ -213,7 +213,7 @@ static void print_seen(const struct history *history, const struct history_op *o
     case HISTORY_SAW_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void history_print(const struct history *history, uint32_t index, const char *const *regions,

@@ -31,7 +31,9 @@ foreach(target ${targets})
   get_target_property(sources ${target} SOURCES)
   list(FILTER sources INCLUDE REGEX "${hot_files}")
   list(FILTER sources EXCLUDE REGEX "${never_hot}")
-  set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O2 -flto=auto)
+  # Keep gcc from guessing callbacks. A guess in net/ would make a Region refer to the harness's code.
+  set_property(SOURCE ${sources} APPEND PROPERTY COMPILE_OPTIONS -O2 -flto=auto
+               -fno-speculatively-call-stored-functions)
   set_property(SOURCE ${sources} PROPERTY SKIP_PRECOMPILE_HEADERS ON)
   if(sources)
     list(TRANSFORM sources REPLACE "^.*/" "")

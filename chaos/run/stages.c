@@ -211,7 +211,7 @@ static const char *uncounted(const struct evidence_loss *loss)
     case EVIDENCE_LOSS_WHY_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Of one Region that lost its disk. Of several nobody kept the books: what one had of another went
@@ -309,7 +309,7 @@ void stage_enter(struct run *run, enum run_stage stage)
         tombstone_expiry_begin(run);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Waiting ---- */
@@ -360,5 +360,5 @@ void stage_tick(struct run *run)
     case STAGE_RECOUNT:
         return;
     }
-    unreachable();
+    check_unreachable();
 }

@@ -46,7 +46,7 @@ bool scenario_expect_holds(const struct scenario_expect *expect, double actual)
     case SCENARIO_AT_LEAST:
         return actual >= expect->limit;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- One comparison ---- */

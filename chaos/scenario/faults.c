@@ -187,7 +187,7 @@ static const char *fault_of_cluster(const struct scenario *scenario,
     case TARGET_STORE:
         return scenario_store_refusal(cluster, fault->verb, fault->region);
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* It is down for a part of each period. */

@@ -252,7 +252,7 @@ static const struct route_record *pick_weighted(const struct hosted_zone *zone, 
             return record;
         lot -= own;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* The nearest Region is the home, or else the next one of the cluster. */

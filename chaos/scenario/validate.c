@@ -84,7 +84,7 @@ static void narrow(struct range *range, const struct scenario_expect *expect)
             range->low_out = true;
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool is_empty(const struct range *range)
@@ -168,7 +168,7 @@ static const char *never_known(const struct reader *reader, const struct scenari
     case SCENARIO_CLASS_COUNT:
         return NULL;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static const char *never_true(const struct reader *reader, const struct scenario_expect *expect)

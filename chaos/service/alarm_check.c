@@ -58,7 +58,7 @@ static double value_of(enum route_measure measure, int status, uint64_t ns)
     case ROUTE_NOTHING:
         return 0;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void alarm_check_note_response(struct alarm_check *check, int status, uint64_t ns)

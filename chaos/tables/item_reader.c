@@ -346,7 +346,7 @@ static const char *step(struct item_reader *reader, bool *found)
     case ITEMS_IN_LIST:
         return step_in_list(reader, found);
     }
-    unreachable();
+    check_unreachable();
 }
 
 static enum item_outcome refuse(struct item_reader *reader, const char *reason, struct buf *error)

@@ -102,7 +102,7 @@ static bool see(const json_t *root, struct history_op *op, struct answer_list *l
     case HISTORY_DELETE:
         break;
     case HISTORY_KIND_COUNT:
-        unreachable();
+        check_unreachable();
     }
     see_item(json_object_get(root, member), op, list);
     return true;

@@ -275,7 +275,7 @@ static void prepare_tick(struct workload *workload)
         return;
     }
     }
-    unreachable();
+    check_unreachable();
 }
 
 void workload_prepare(struct workload *workload, uint64_t timeout_ns, workload_done *done,

@@ -132,7 +132,7 @@ const char *request_write(const struct request_style *style, struct history_op *
     case HISTORY_KIND_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void request_write_scan(struct bytes start, struct buf *to)

@@ -7,12 +7,12 @@
 
 #include <stddef.h>
 
-_Noreturn void check_failed(const char *expression, const char *file, int line);
+[[noreturn]] void check_failed(const char *expression, const char *file, int line);
 
 #define check(x) ((x) ? (void)0 : check_failed(#x, __FILE__, __LINE__))
 
 /* For a place that no input can reach, such as the end of an exhaustive switch. */
-#define unreachable() check_failed("unreachable", __FILE__, __LINE__)
+#define check_unreachable() check_failed("unreachable", __FILE__, __LINE__)
 
 #define array_len(a) (sizeof(a) / sizeof((a)[0]))
 

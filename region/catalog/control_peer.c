@@ -372,7 +372,7 @@ void call_serve(struct region *region, const struct region_input *in)
         serve_merge(region, from, in->token, &asked);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Calling ---- */

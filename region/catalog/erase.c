@@ -49,7 +49,7 @@ static struct bytes erase_begin(struct buf *to, enum keyspace_tag tag, uint32_t 
     case KEYSPACE_STRONG_BASE:
         return keyspace_strong_base(to, number, 0, 0);
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 
@@ -65,7 +65,7 @@ static struct bytes shed_begin(struct buf *to, enum keyspace_tag tag, uint32_t n
     case KEYSPACE_STRONG_BASE:
         return keyspace_strong_base(to, number, partition, epoch);
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

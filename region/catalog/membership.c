@@ -147,7 +147,7 @@ static enum replica_status replica_status(enum member_state state)
     case MEMBER_REMOVED:
         return REPLICA_DELETING;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Whether this Region is seeing a change of this member through. */

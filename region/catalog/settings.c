@@ -43,7 +43,7 @@ static void write_setting(struct buf *to, const struct description *d, enum sett
     case SETTING_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void write_index(struct buf *to, const struct index_register *index)

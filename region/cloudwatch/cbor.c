@@ -178,7 +178,7 @@ static json_t *take_item(struct bytes *from, uint32_t depth, struct reading *rea
     case SIMPLE:
         return simple_value(&head);
     }
-    unreachable();
+    check_unreachable();
 }
 
 json_t *cbor_read_up_to(struct bytes from, uint32_t values_max)

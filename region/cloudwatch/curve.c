@@ -119,7 +119,7 @@ static double compute(struct cloudwatch_call *call, const struct series_point *p
     case STATISTIC_PERCENTILE:
         return all.summarized ? NAN : percentile(call, points, count, &all, statistic.percent);
     }
-    unreachable();
+    check_unreachable();
 }
 
 struct curve *curve_of_series(struct cloudwatch_call *call, const struct series *series,

@@ -118,7 +118,7 @@ static double operate(enum math_operator how, double a, double b)
     case MATH_POWER:
         return pow(a, b);
     }
-    unreachable();
+    check_unreachable();
 }
 
 static const struct curve *combine(struct math_scope *scope, enum math_operator how,

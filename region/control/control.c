@@ -418,7 +418,7 @@ static bool begin(struct region *region, struct op *op, uint64_t token)
         OP_DESTINATION_MAP(OP)
 #undef OP
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

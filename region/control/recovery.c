@@ -123,7 +123,7 @@ bool recovery_check(const struct region *region, struct op *op, const struct tab
                        "Subscriber limit exceeded: There is a limit of %d backups in a Region",
                        IMAGES_MAX);
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool recovery_describe(struct region *region, struct op *op, uint64_t token)

@@ -78,7 +78,7 @@ static bool check_moment(const struct region *region, struct op *op,
                        "Subscriber limit exceeded: There is a limit of %d backups and exports",
                        IMAGES_MAX);
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool bind_key_condition(struct op *op, const struct table *table, struct s3_job_row *row)

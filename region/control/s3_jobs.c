@@ -240,7 +240,7 @@ void s3_jobs_take_task(struct region *region, struct s3_task *task)
         job->phase = S3_PHASE_END;
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Scratch rows ---- */
@@ -422,7 +422,7 @@ static void step(struct region *region, struct s3_job *job)
     case S3_PHASE_DONE:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void s3_jobs_advance(struct region *region)

@@ -265,7 +265,7 @@ static void take_input(struct copies *copies, const struct copies_input *in)
         copies->scrub.wanted = true;
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void copies_step(struct copies *copies, const struct copies_input *in, struct copies_output *out)

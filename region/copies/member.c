@@ -239,7 +239,7 @@ void member_perform(struct store *store, struct member_task *task, bool sync)
         task->hash = XXH3_64bits(task->rows.at, task->rows.len);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void member_task_deinit(struct member_task *task)

@@ -210,7 +210,7 @@ static bool forward_strays(const struct guard *guard)
         return op_fail(guard->request->op, API_THROTTLING,
                        "Too many forwarded writes wait for their home. Nothing was written.");
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool home_guard_admit(struct region *region, struct request *request, const struct bytes *stored)

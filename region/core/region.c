@@ -406,7 +406,7 @@ static void dispatch(struct region *region, const struct region_input *in)
         take_timeout(region, in);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Does the work that the input or an event has made due. That may post further events. */

@@ -407,7 +407,7 @@ static bool begin(struct region *region, struct op *op, uint64_t token)
         OP_STREAM_MAP(OP)
 #undef OP
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

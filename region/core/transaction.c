@@ -365,7 +365,7 @@ static void take_items(struct region *region, struct lane_set *lanes)
         OP_TRANSACTION_MAP(OP)
 #undef OP
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

@@ -487,7 +487,7 @@ static bool take_turn(struct region *region, struct apply *apply)
     case REPLICATOR_ORPHANS_SHARED:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 struct apply *apply_first_waiting(const struct partition *partition)

@@ -160,7 +160,7 @@ static bool is_recorded(const struct batch *batch)
     case CAUSE_RESTORE:
         return false;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void due_at(struct region *region, uint64_t ms)

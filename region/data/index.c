@@ -120,7 +120,7 @@ static bool is_counted(const struct table_index *index, struct bytes key)
     case INDEX_PHASE_ACTIVE:
         return true;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- What a write does ---- */

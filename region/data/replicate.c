@@ -174,7 +174,7 @@ static void perform(struct region *region, const struct replicator_effect *effec
         return;
     }
     }
-    unreachable();
+    check_unreachable();
 }
 
 void replicate(struct region *region, const struct replicator_input *in)

@@ -218,7 +218,7 @@ static void narrow(const struct binding *binding, const struct expr_key_term *te
     case EXPR_VALUE:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static struct bytes partition_of(const struct binding *binding)

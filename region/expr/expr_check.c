@@ -298,7 +298,7 @@ static const char *check_condition_function_types(struct expr_checker *checker,
     case FUNCTION_UNKNOWN:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static const char *visit_condition_types(struct expr_checker *checker, struct expr_node *node)

@@ -194,7 +194,7 @@ static bool function_holds(const struct expr_node *node, struct bytes attributes
     case FUNCTION_UNKNOWN:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool holds(const struct expr_node *node, struct bytes attributes)
@@ -229,7 +229,7 @@ static bool holds(const struct expr_node *node, struct bytes attributes)
     case EXPR_VALUE:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool expr_condition_holds(const struct expr_condition *condition, struct bytes item)

@@ -33,7 +33,7 @@ static enum expr_kind flip(enum expr_kind kind)
     case EXPR_VALUE:
         return kind;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool is_key_operator(const struct expr_node *node)

@@ -73,7 +73,7 @@ bool expr_legacy_takes(enum expr_legacy_operator operator, uint32_t value_count)
     case EXPR_LEGACY_BEGINS_WITH:
         return value_count == 1;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static enum expr_kind kind_of(enum expr_legacy_operator operator)

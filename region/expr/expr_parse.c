@@ -413,7 +413,7 @@ static bool parse_action(struct parser *parser, struct expr_action *action)
         action->operand = parse_bare_operand(parser);
         return true;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void parse_update(struct parser *parser)

@@ -229,7 +229,7 @@ static const char *edit_make(struct applying *applying, const struct expr_action
         ret->remove = ret->value.payload.len == 0;
         return NULL;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static size_t names_size(const struct expr_path *path)

@@ -119,7 +119,7 @@ static void write_value(struct buf *to, struct value value)
         write_set(to, value, VALUE_B);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void ion_write_item(struct buf *to, struct bytes item)

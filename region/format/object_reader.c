@@ -192,5 +192,5 @@ enum object_outcome object_reader_take(struct object_reader *reader, struct byte
     case OBJECT_CSV:
         return csv_rows_take(reader->rows, rest, last, ret);
     }
-    unreachable();
+    check_unreachable();
 }

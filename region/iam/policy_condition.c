@@ -145,7 +145,7 @@ static const char *read_typed(enum operand_type type, struct bytes text,
     case OPERAND_TEXT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* BELOW, EQUAL or ABOVE; 0 for unequal values that have no order. */
@@ -168,7 +168,7 @@ static unsigned order_of(enum operand_type type, const union condition_operand *
     case OPERAND_TEXT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Reading ---- */

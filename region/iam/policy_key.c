@@ -270,5 +270,5 @@ struct policy_values condition_key_values(const struct condition_key *key,
     case KEY_FALSE:
         return only(evaluation, bytes_literal("false"));
     }
-    unreachable();
+    check_unreachable();
 }

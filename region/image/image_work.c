@@ -283,5 +283,5 @@ void images_advance(struct region *region)
     case IMAGE_FAILED:
         break;
     }
-    unreachable();
+    check_unreachable();
 }

@@ -43,7 +43,7 @@ const char *number_outcome_message(enum number_outcome outcome)
     case NUMBER_OK:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* What the characters before the exponent say. */

@@ -125,7 +125,7 @@ static bool refuse(struct op *op, const struct permission *need, enum policy_ver
                    POLICY_STEPS_MAX);
         break;
     case POLICY_ALLOWED:
-        unreachable();
+        check_unreachable();
     }
     return op_fail(op, API_ACCESS_DENIED, "%.*s", (int)text.len, (const char *)text.at);
 }

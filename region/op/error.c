@@ -18,7 +18,7 @@ int api_error_status(enum api_error error)
     case API_ERROR_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 const char *api_error_name(enum api_error error)
@@ -33,7 +33,7 @@ const char *api_error_name(enum api_error error)
     case API_ERROR_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 const char *api_error_prefix(enum api_error error)
@@ -48,5 +48,5 @@ const char *api_error_prefix(enum api_error error)
     case API_ERROR_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }

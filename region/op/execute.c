@@ -244,7 +244,7 @@ void op_execute_key(struct op *op, uint32_t index, struct bytes item, struct op_
         OP_KEYS_MAP(OP)
 #undef OP
     default:
-        unreachable();
+        check_unreachable();
     }
     if (op->result.error == API_CONDITION_FAILED && op_is_metered(op))
         capacity_add_key(op, key, capacity_of_change(item, capacity_unwritten(op, key, item)));

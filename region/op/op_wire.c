@@ -218,7 +218,7 @@ static enum op_kind op_kind_of(enum wire_kind kind)
     case WIRE_UPDATE:
         return OP_UPDATE_ITEM;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool take_trees(struct bytes *from, uint8_t flags, struct op *op)

@@ -276,7 +276,7 @@ bool op_plan(struct op *op, op_find_table *find, void *context)
     case OP_SHAPE_FIXED:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void copy_table(struct op *op, const struct table *table, struct op_table *to)

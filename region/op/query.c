@@ -128,7 +128,7 @@ static bool find_range(struct op *op)
         OP_RANGE_MAP(OP)
 #undef OP
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

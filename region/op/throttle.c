@@ -96,7 +96,7 @@ static enum api_error error_of(const struct throttle_event *event)
     case THROTTLE_LIMIT_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool throttle_fail(struct op *op, const struct throttle_event *event, bool action)

@@ -88,7 +88,7 @@ static void perform(struct region *region, struct strong *strong,
         bad_frame(region, strong, effect);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Fetches the lanes that the effects will need into the processor's cache, all at once. */

@@ -116,7 +116,7 @@ static void receive(struct region *region, uint16_t peer, struct bytes envelope)
     case RELAY_DROP:
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void receive_all(struct region *region, const struct region_input *in)

@@ -204,7 +204,7 @@ void strong_payload_encode(const struct strong_payload *payload, struct buf *to)
         buf_append_varint(to, payload->dissolver);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool row_key_check(struct bytes key)

@@ -149,7 +149,7 @@ static void fail_call(struct region *region, struct strong_call *call, bool prop
         strong_history_end(region, call, false);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void strong_calls_fail(struct region *region, struct strong *strong)
@@ -300,7 +300,7 @@ void strong_reply(struct region *region, struct strong *strong,
         strong_history_end(region, call, effect->outcome == CONSENSUS_COMMITTED);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Sealing ---- */

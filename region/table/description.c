@@ -256,7 +256,7 @@ static void take_setting(struct description *to, const struct description *from,
         make_schema(to, from->table.schema->expiry);
         break;
     case SETTING_COUNT:
-        unreachable();
+        check_unreachable();
     }
     to->settings[setting] = from->settings[setting];
 }

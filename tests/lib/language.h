@@ -327,7 +327,7 @@ static inline void language_run(struct language *language, struct op *op)
             op_fail(op, API_RESOURCE_NOT_FOUND, "Requested resource not found");
         break;
     case OP_SHAPE_FIXED:
-        unreachable();
+        check_unreachable();
     }
 }
 

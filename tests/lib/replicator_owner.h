@@ -208,7 +208,7 @@ static inline void effect_do(struct node *node, const struct replicator_effect *
     case REPLICATOR_APPLY_FEED:
         break; /* these nodes have no ledger */
     }
-    unreachable();
+    check_unreachable();
 }
 
 static inline void node_step(struct node *node, struct replicator_input *in)

@@ -74,7 +74,7 @@ def lint(tool: Path, folder: str, files: list[str]) -> bool:
 
 
 def main(build: str, *names: str) -> int:
-    tool = Path(shutil.which("clang-tidy") or sys.exit("clang-tidy is not installed")).resolve()
+    tool = Path(shutil.which("clang-tidy-22") or sys.exit("clang-tidy-22 is not installed")).resolve()
     PASSES.mkdir(parents=True, exist_ok=True)
     with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(CORES) as pool:
         commands = Path(folder, "compile_commands.json")

@@ -171,7 +171,7 @@ bool option_take(const struct option_row *row, void *arguments, const char *valu
     case OPTION_REFUSED:
         return text_fail(error, "%s", row->help);
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void take(const struct option_row *row, void *arguments, char *value,

@@ -276,7 +276,7 @@ static bool take_event(struct builder *builder, const yaml_event_t *event)
     case YAML_DOCUMENT_END_EVENT:
         return true;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* libyaml compares each %TAG line with all before it, and gives no event until the last. So its

@@ -18,7 +18,7 @@ endfunction()
 if(NOT CMAKE_SCRIPT_MODE_FILE)
   return()
 endif()
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 
 # Three hexadecimal digits make two of base64. The 64 digits of a SHA-256 are padded to 66.
 function(sha256_to_base64 hex ret)

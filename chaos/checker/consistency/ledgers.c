@@ -168,7 +168,7 @@ static void judge_row(struct judge *judge, const struct ledgers_row *row, bool d
     case ROW_TRUE:
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void judge_rows(struct judge *judge)

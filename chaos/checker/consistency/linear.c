@@ -106,7 +106,7 @@ static bool apply(const struct linear_op *op, const struct value *from, struct v
         *ret = (struct value){0};
         return !op->observed || same(from, op->expected_present, op->expected);
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool only_reads(const struct linear_op *op)

@@ -97,7 +97,7 @@ static bool translate(const struct history_op *from, struct linear_op *to, bool 
     case HISTORY_KIND_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static int moment_order(const void *a, const void *b)

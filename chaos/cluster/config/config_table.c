@@ -431,7 +431,7 @@ static uint32_t get_index(const char *option)
     for (uint32_t i = 0; i < config_table_count; i++)
         if (config_table[i].option.name != NULL && strcmp(config_table[i].option.name, option) == 0)
             return i;
-    unreachable();
+    check_unreachable();
 }
 
 /* The number, or the index of the choice. */

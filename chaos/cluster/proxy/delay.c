@@ -47,7 +47,7 @@ static double draw(struct rng *rng, enum delay_distribution distribution)
         return 0.25 * normal + 0.75 * draw_pareto(rng);
     }
     }
-    unreachable();
+    check_unreachable();
 }
 
 uint64_t delay_draw(struct rng *rng, enum delay_distribution distribution, uint64_t delay,

@@ -241,7 +241,7 @@ static void enter(struct toxic_pipeline *pipeline, struct stage *stage, struct s
     case TOXIC_TYPE_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Hands a segment to the stage at `link`, or to out when that is the end of the row. */
@@ -325,7 +325,7 @@ static struct stage *stage_get(struct toxic_pipeline *pipeline, const struct tox
     list_each_of(struct stage, stage, &pipeline->stages)
         if (stage->toxic == toxic)
             return stage;
-    unreachable();
+    check_unreachable();
 }
 
 void toxic_pipeline_add(struct toxic_pipeline *pipeline, const struct toxic *toxic, uint64_t now_ns)

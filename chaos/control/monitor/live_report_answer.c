@@ -182,5 +182,5 @@ void live_report_answer(struct live_report_job *job)
     case LIVE_REPORT_JOURNAL: /* it is not judged */
         break;
     }
-    unreachable();
+    check_unreachable();
 }

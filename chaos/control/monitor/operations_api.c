@@ -64,7 +64,7 @@ static void respond(struct control_request *request, const struct operation_inbo
                        OPERATION_INBOX_KEPT_MAX);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void operations_api(void *context, struct control_request *request)

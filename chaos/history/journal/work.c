@@ -99,7 +99,7 @@ static bool take_value(struct journal_work *work, enum journal_work_header heade
     case WORK_HEADER_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void journal_work_take(struct journal_work *work, enum journal_work_header header,

@@ -549,7 +549,7 @@ static bool dispatch(struct final_reading *reading)
     case KIND_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool final_line_read(struct saved_reader *reader, const char *type, json_t *line, struct buf *why)

@@ -128,7 +128,7 @@ static void write_value(const struct lines *lines, const struct line_field *fiel
         text_json(number == 0 ? "" : *(const char *const *)at, to);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void line_write(const struct lines *lines, const struct line_field *fields, const void *from,
@@ -260,7 +260,7 @@ static bool read_value(const struct lines *lines, const struct line_field *field
     case LINE_TEXT:
         return text_read(lines, json, at);
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool line_read(const struct lines *lines, const struct line_field *fields, json_t *object, void *to,
@@ -294,5 +294,5 @@ bool line_read(const struct lines *lines, const struct line_field *fields, json_
             return false;
         }
     }
-    unreachable();
+    check_unreachable();
 }

@@ -133,7 +133,7 @@ static void add_finding(struct summary *summary, enum routing_finding_kind kind,
     case ROUTING_KIND_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void summary_explain_routing(struct summary *summary, const char *table)

@@ -151,7 +151,7 @@ void consensus_fault_begin(struct world *world, struct consensus_fault *fault)
         a->disk_full = true;
         break;
     case CONSENSUS_FAULT_COUNT:
-        unreachable();
+        check_unreachable();
     }
 }
 
@@ -198,7 +198,7 @@ void consensus_fault_end(struct world *world, struct consensus_fault *fault)
     case CONSENSUS_FAULT_PAUSE:
         break;
     case CONSENSUS_FAULT_COUNT:
-        unreachable();
+        check_unreachable();
     }
 }
 

@@ -33,7 +33,7 @@ bool items_evaluate(const struct items *items, const struct call *call, struct p
     case CALL_READ:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 void items_apply(struct items *items, const struct payload *payload, uint64_t index, uint8_t origin)
@@ -393,7 +393,7 @@ void member_event(struct world *world, const struct sim_event *event)
         on_installed(world, member, event->id);
         break;
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

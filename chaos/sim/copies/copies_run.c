@@ -240,7 +240,7 @@ static void take_event(struct copies_world *world, const struct sim_event *event
         step(world, (struct copies_input){.kind = COPIES_TIMEOUT});
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void run_for(struct copies_world *world, uint64_t ns)

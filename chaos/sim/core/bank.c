@@ -117,7 +117,7 @@ struct op *bank_op(const struct bank_call *call, struct arena *arena)
     case BANK_KIND_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- Drawing and judging ---- */

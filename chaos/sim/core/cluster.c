@@ -24,7 +24,7 @@ uint32_t sim_node_find(const struct sim_cluster *cluster, uint16_t region)
     for (uint32_t i = 0; i < cluster->node_count; i++)
         if (cluster->nodes[i].region == region)
             return i;
-    unreachable();
+    check_unreachable();
 }
 
 uint64_t sim_draw_between(struct sim_cluster *cluster, uint64_t low, uint64_t high)
@@ -120,7 +120,7 @@ void sim_cluster_input(struct sim_cluster *cluster, uint32_t index, struct regio
             sim_on_demand_want(cluster, index, effect->peer);
             break;
         case REGION_S3_TASK: /* no simulated client starts an export or an import */
-            unreachable();
+            check_unreachable();
         case REGION_READY:
             became_ready = true;
             break;

@@ -132,7 +132,7 @@ void sim_fault_begin(struct sim_cluster *cluster, const struct sim_fault *fault)
         break;
     case SIM_FAULT_REWIND: /* eventual_loss.c has the batches */
     case SIM_FAULT_KIND_COUNT:
-        unreachable();
+        check_unreachable();
     }
 }
 
@@ -213,7 +213,7 @@ void sim_fault_end(struct sim_cluster *cluster, const struct sim_plan *plan,
     case SIM_FAULT_PAUSE: /* it goes on by itself */
         break;
     case SIM_FAULT_KIND_COUNT:
-        unreachable();
+        check_unreachable();
     }
 }
 

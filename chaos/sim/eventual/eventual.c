@@ -315,7 +315,7 @@ static void event(void *context, const struct sim_event *event)
         eventual_denial_call(run);
         break;
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

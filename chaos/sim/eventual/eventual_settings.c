@@ -198,7 +198,7 @@ static uint64_t value_of(const struct description *d, enum setting setting)
     case SETTING_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- The client ---- */

@@ -81,7 +81,7 @@ static void event_run(void *context, const struct sim_event *event)
         play_later(play, now_of(play) + ENGINE_TICK_NS, EVENT_SAMPLE, 0, 0);
         break;
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 
@@ -167,7 +167,7 @@ static void act(void *context, const struct engine_action *action)
         play_heal(play);
         break;
     case ACTION_RUN_STEP: /* play_accepts has refused it */
-        unreachable();
+        check_unreachable();
     case ACTION_SETTLE:
     case ACTION_FINISH:
     case ACTION_END_PHASE:

@@ -49,7 +49,7 @@ static enum op_kind op_kind_of(enum history_kind kind)
     case HISTORY_KIND_COUNT:
         break; /* play_accepts lets no such workload in */
     }
-    unreachable();
+    check_unreachable();
 }
 
 static struct op *build(struct play *play, struct arena *arena, struct history_op *noted)

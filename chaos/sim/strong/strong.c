@@ -176,7 +176,7 @@ static void event(void *context, const struct sim_event *event)
         watch(run);
         break;
     default:
-        unreachable();
+        check_unreachable();
     }
 }
 

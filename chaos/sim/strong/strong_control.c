@@ -220,5 +220,5 @@ bool strong_control_done(const struct strong_run *run)
     case PHASE_EMPTY:
         return true;
     }
-    unreachable();
+    check_unreachable();
 }

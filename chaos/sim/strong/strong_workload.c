@@ -230,7 +230,7 @@ void sim_strong_make(struct sim_strong_workload *workload, struct rng *rng, stru
         make_query(workload, key, ret);
         break;
     case SIM_STRONG_KIND_COUNT:
-        unreachable();
+        check_unreachable();
     }
 }
 

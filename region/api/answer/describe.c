@@ -27,7 +27,7 @@ const char *table_status_name(enum table_status status)
     case TABLE_DELETING:
         return "DELETING";
     }
-    unreachable();
+    check_unreachable();
 }
 
 const char *replica_status_name(enum replica_status status)
@@ -44,7 +44,7 @@ const char *replica_status_name(enum replica_status status)
     case REPLICA_CREATION_FAILED:
         return "CREATION_FAILED";
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* An active member whose replication is denied, or whose key is lost, shows that instead. An update
@@ -75,7 +75,7 @@ const char *stream_view_name(enum stream_view view)
     case STREAM_NONE:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void write_text(struct buf *to, const char *before, const char *text)

@@ -22,7 +22,7 @@ const char *index_status_name(enum index_status status)
     case INDEX_DELETING:
         return "DELETING";
     }
-    unreachable();
+    check_unreachable();
 }
 
 void describe_definitions(struct buf *to, const struct schema *schema)

@@ -345,7 +345,7 @@ static const char *typed_value(struct arena *arena, enum value_type type, const 
     case VALUE_BS:
         return set_from_json(arena, type, json, level.older, ret);
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* Of a string that large_json.h has made. Empty if it is not hexadecimal. */

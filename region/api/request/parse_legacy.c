@@ -89,7 +89,7 @@ static bool type_allowed(enum expr_legacy_operator operator, enum value_type typ
     case EXPR_LEGACY_BEGINS_WITH:
         return type == VALUE_S || type == VALUE_B;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* A condition being read, with the names its messages need. */

@@ -220,7 +220,7 @@ static bool check_value(struct walk *walk, const struct shape *shape, const json
     case SHAPE_VALUE: /* a struct whose members lead back to itself; the parser bounds the depth */
         return check_struct(walk, shape, json, place);
     }
-    unreachable();
+    check_unreachable();
 }
 
 static const char *check_body(struct walk *walk, const struct shape *shape, const json_t *body)

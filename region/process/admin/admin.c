@@ -209,7 +209,7 @@ static void handle_items(const struct admin *admin, struct exchange *exchange, b
         admin_respond_error(exchange, 500, "a row of the table cannot be read");
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 bool admin_handle(struct admin *admin, struct exchange *exchange)

@@ -116,7 +116,7 @@ static uint64_t figure_of(const struct region_group *group, enum group_figure fi
     case GROUP_LOG_BYTES:
         return group->log_bytes;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void write_family(const struct region *core, enum group_figure figure, struct buf *to)

@@ -334,7 +334,7 @@ static void write_lag_samples(struct buf *to, enum lag_figure figure, const char
         buf_printf(to, "%s{%s} %d\n", name, labels, lag->stalled);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static void write_lag_family(const struct admin *admin, enum lag_figure figure, struct buf *to)

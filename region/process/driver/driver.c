@@ -188,7 +188,7 @@ static void perform(struct driver *driver, const struct region_effect *effect)
         events->ready(context);
         return;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static bool can_step_read(const struct driver *driver)

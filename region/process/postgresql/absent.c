@@ -27,12 +27,12 @@ struct store_readers *store_postgresql_readers(struct store *store, struct loop 
 {
     (void)store;
     (void)loop;
-    unreachable();
+    check_unreachable();
 }
 
 void store_postgresql_describe(const struct store *store, struct buf *to)
 {
     (void)store;
     (void)to;
-    unreachable();
+    check_unreachable();
 }

@@ -400,7 +400,7 @@ static void perform(const struct postgresql_store *self, enum store_action actio
     case STORE_ACTION_NONE:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* An action counts as a group, so a server that loses it is refused. */

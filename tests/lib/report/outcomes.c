@@ -445,7 +445,7 @@ static void plant_stale_read(struct evidence *evidence)
             }
         }
     }
-    unreachable();
+    check_unreachable();
 }
 
 /* ---- What was done to it ---- */
@@ -600,7 +600,7 @@ static void tell(enum outcomes_kind kind, struct evidence *evidence)
     case OUTCOMES_COUNT:
         break;
     }
-    unreachable();
+    check_unreachable();
 }
 
 static struct plan plan_of(enum outcomes_kind kind)

@@ -67,7 +67,7 @@ static json_t *schema_of(const char *type)
     for (size_t i = 0; i < array_len(simple); i++)
         if (strcmp(simple[i].type, type) == 0)
             return json_loads(simple[i].schema, 0, NULL);
-    unreachable();
+    check_unreachable();
 }
 
 /* Every member is required, and no other is allowed. */

@@ -14,7 +14,7 @@ from pathlib import Path
 from lib.cluster import DEADLINE, ROOT, main
 
 FILES = {
-    "CMakeLists.txt": """cmake_minimum_required(VERSION 3.25)
+    "CMakeLists.txt": """cmake_minimum_required(VERSION 4.4)
         set(CMAKE_C_COMPILER_WORKS ON)
         project(small C)
         set(CMAKE_EXPORT_COMPILE_COMMANDS ON)
@@ -83,12 +83,12 @@ class Gcc(Case):
             self.assertEqual(self.build(*change), (False, False), change)
 
 
-@unittest.skipUnless(shutil.which("clang"), "clang is not installed")
+@unittest.skipUnless(shutil.which("clang-22"), "clang-22 is not installed")
 class Clang(Gcc):
-    compiler, suffix = "clang", "pch"
+    compiler, suffix = "clang-22", "pch"
 
 
-@unittest.skipUnless(shutil.which("clang-tidy"), "clang-tidy is not installed")
+@unittest.skipUnless(shutil.which("clang-tidy-22"), "clang-tidy-22 is not installed")
 class ClangTidy(Case):
     def lint(self, *change):
         """Returns whether it passed, and how many files clang-tidy has read."""

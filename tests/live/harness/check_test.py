@@ -25,7 +25,7 @@ COPIED = ("check", ".ci/run", ".ci/progress.sh", ".ci/cache.sh", "tests/count_re
           "tests/live/lib/inheritance.py")
 PRESETS = {"version": 6, "configurePresets": [{"name": "test", "generator": "Ninja", "binaryDir": "build/test"}]}
 PROJECT = """
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(small NONE)
 enable_testing()
 add_custom_target(check_programs COMMAND sh ${CMAKE_SOURCE_DIR}/build.sh)

@@ -5,7 +5,9 @@ FROM debian:12-slim AS build
 WORKDIR /source
 COPY .ci/packages.sh .ci/
 RUN bash -c '. .ci/packages.sh && install_missing /tmp/packages.log "${build_packages[@]}" "${deb_packages[@]}" \
-    "${portable_packages[@]}" "${postgresql_packages[@]}" musl-tools'
+    "${portable_packages[@]}" "${postgresql_packages[@]}" musl-tools \
+    && mkdir /opt/tools && install_toolchain /opt/tools'
+ENV CC=clang-22 PATH=/opt/tools/cmake/bin:$PATH
 COPY . .
 RUN cmake --preset portable && cmake --build build/portable --target package \
     && mkdir /opt/tidemark && tar -xf build/portable/tidemark-*.tar.gz --strip-components=1 -C /opt/tidemark \

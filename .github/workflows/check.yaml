@@ -34,11 +34,12 @@ jobs:
           apt-get update
           apt-get install -y --no-install-recommends git ca-certificates
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
-      - name: Randomize only 28 address bits, because the sanitizers of Debian 12 crash with 32
+      - name: Randomize only 28 address bits, because sanitizers may crash with 32
         run: echo 28 >/proc/sys/vm/mmap_rnd_bits
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - uses: ./.github/actions/toolchain
       - run: ./check ${{ matrix.stage }}
         env:
           TIDEMARK_WERROR: ${{ matrix.debian == 12 && 'ON' || 'OFF' }}
@@ -56,6 +57,7 @@ jobs:
     container: debian:12
     steps:
       - uses: actions/checkout@v5
+      - uses: ./.github/actions/toolchain
       - run: chaos/package/release.sh "$GITHUB_REF_NAME"
       - uses: actions/upload-artifact@v6
         with:

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: Apache-2.0
-# The toolchain of the preset aarch64: Debian's cross compiler, the libraries that sysroot.sh has unpacked, and qemu
+# The toolchain of the preset aarch64: clang, the libraries that sysroot.sh has unpacked, and qemu
 # for the tests.
 set(CMAKE_SYSTEM_NAME Linux)
 set(CMAKE_SYSTEM_PROCESSOR aarch64)
-set(CMAKE_C_COMPILER aarch64-linux-gnu-gcc)
+set(CMAKE_C_COMPILER clang-22)
+set(CMAKE_C_COMPILER_TARGET aarch64-linux-gnu)
 get_filename_component(CMAKE_SYSROOT ${CMAKE_CURRENT_LIST_DIR}/../../build/sysroot-arm64 ABSOLUTE)
 if(NOT EXISTS ${CMAKE_SYSROOT})
   message(FATAL_ERROR "${CMAKE_SYSROOT} is missing. Run chaos/package/sysroot.sh first.")

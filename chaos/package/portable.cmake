@@ -4,7 +4,7 @@
 
 # tm_archive(variable name package): appends libNAME.a to the variable, and its Debian package to linked_packages.
 macro(tm_archive variable name package)
-  find_library(ARCHIVE_${name} lib${name}.a HINTS ${compiler_libraries})
+  find_library(ARCHIVE_${name} lib${name}.a)
   if(NOT ARCHIVE_${name})
     message(FATAL_ERROR "The portable build needs lib${name}.a, from Debian's package ${package}.")
   endif()
@@ -12,8 +12,11 @@ macro(tm_archive variable name package)
   list(APPEND linked_packages ${package})
 endmacro()
 
-string(REGEX MATCH "^[0-9]+" gcc_major ${CMAKE_C_COMPILER_VERSION})
-set(compiler_libraries /usr/lib/gcc/${CMAKE_LIBRARY_ARCHITECTURE}/${gcc_major})
+# Take Debian's C++ library, whichever compiler builds Tidemark, because Debian's LevelDB was built with it.
+file(GLOB cxx_archives ${CMAKE_SYSROOT}/usr/lib/gcc/${CMAKE_LIBRARY_ARCHITECTURE}/*/libstdc++.a)
+list(POP_BACK cxx_archives ARCHIVE_stdc++)
+string(REGEX MATCH "([0-9]+)/libstdc" ignored "${ARCHIVE_stdc++}")
+set(gcc_major ${CMAKE_MATCH_1})
 
 # An archive comes before the archives that it calls.
 tm_archive(static_UV uv_a libuv1-dev)

@@ -14,16 +14,16 @@ refuse() {
 [[ $# == 0 || $* == "v$version" ]] ||
     refuse "Usage: chaos/package/release.sh [TAG]" "Makes a release in build/dist. This tree's TAG is v$version."
 if [[ $(uname -m) != x86_64 ]] || ! grep -qsx VERSION_CODENAME=bookworm /etc/os-release; then
-    refuse "A release is built on Debian 12 for x86-64, whose libraries need no glibc newer than 2.34. Try:" \
-        '  docker run --rm --platform linux/amd64 -v "$PWD:/source" debian:12 /source/chaos/package/release.sh'
+    refuse "A release is built on Debian 12 for x86-64, whose libraries need no glibc newer than 2.34."
 fi
+is_at_least 16 0 gcc -dumpversion || refuse "A release needs GCC 16, because its build is guided by gcc's profiles."
 
 umask 022
 arm=build/portable-aarch64 unfinished=build/dist.unfinished
 rm -rf build/dist $unfinished
 mkdir -p $unfinished
-command -v npm >/dev/null || release_packages+=(npm)
 install_missing build/packages.log "${release_packages[@]}"
+install_toolchain "$PWD/build"
 
 chaos/package/jar.sh $unfinished
 chaos/package/guided.sh

@@ -29,11 +29,14 @@ class Debian12(unittest.TestCase):
     def setUp(self):
         work = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="source-", dir=CACHE)))
         self.root = root = Root.copy_of(self.release, work / "root")
-        root.install("sudo")
+        root.install("sudo", "libatomic1")  # Node.js needs that library
         root.run("useradd", "--create-home", USER)
         root.path(f"/etc/sudoers.d/{USER}").write_text(f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
         run("git", "clone", "--no-hardlinks", ROOT, root.path(CLONE))
         root.run("chown", "--recursive", f"{USER}:", CLONE)
+        node = Path(shutil.which("node")).resolve().parents[1]  # Debian has no Node.js 26
+        for part in "bin/node", "bin/npm", "bin/npx", "lib/node_modules":
+            run("cp", "--archive", node / part, root.path(f"/usr/local/{part}"))
         self.environment = {"HOME": HOME, "USER": USER, "PATH": USER_PATH}
         if authorities := ENVIRONMENT.get("NODE_EXTRA_CA_CERTS"):  # npm needs them to reach its registry from here
             shutil.copyfile(authorities, root.path("/etc/npm-ca.crt"))
@@ -70,7 +73,7 @@ class Debian12(unittest.TestCase):
         print(f"Debian {self.release}: {checked.splitlines()[-1]}")
         installed = self.shell("deep", "./check release")  # each stage of `deep` installs the packages of all
         self.assertNotIn("npm ci failed", checked + installed)
-        self.assertIn("clang", self.root.compilers())
+        self.assertTrue(self.root.path("/usr/bin/clang-tidy-22").is_symlink())
 
 
 class Debian13(Debian12):

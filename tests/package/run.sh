@@ -15,6 +15,7 @@ fi
 . .ci/packages.sh
 mkdir -p build
 install_missing build/packages.log "${build_packages[@]}" debootstrap git iproute2 python3-yaml
+install_toolchain "$PWD/build"
 case ${1:-} in
 clean_roots)
     install_missing build/packages.log qemu-user ca-certificates

@@ -377,7 +377,7 @@ class Backend(RunnerTest):
         backend = str(CLIENTS / "python/backend")
         for lack in {"PATH": str(project.temporary)}, {"CC": "no-such-compiler"}:
             output = project.run(*build, status=1, PYTHONPATH=backend, **lack)
-            self.assertRegex(output, r"apt-get install gcc cmake .* libuv1-dev .* libminizip-dev\n")
+            self.assertRegex(output, r"apt-get install gcc ninja-build .* libuv1-dev .* libminizip-dev\n")
         output = project.run(*build, status=1, PYTHONPATH=backend, TIDEMARK_PROGRAMS=str(project.folder))
         self.assertIn("lacks tidemark, tidemark-region", output)
 

@@ -23,6 +23,7 @@ from lib.processes import is_running
 
 COPIED = ("check", ".ci/run", ".ci/progress.sh", ".ci/cache.sh", "tests/count_results.py", "tests/timings.py",
           "tests/live/lib/inheritance.py")
+STUBS = "for name in require_{linux,node} install_{missing,toolchain}; do eval \"$name() { :; }\"; done\n"
 PRESETS = {"version": 6, "configurePresets": [{"name": "test", "generator": "Ninja", "binaryDir": "build/test"}]}
 PROJECT = """
 cmake_minimum_required(VERSION 4.4)
@@ -55,7 +56,7 @@ class SmallProject(unittest.TestCase):
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy(Path(ROOT, name), self.root / name)
         self.write({"CMakeLists.txt": PROJECT, "CMakePresets.json": json.dumps(PRESETS), "build.sh": "",
-                    ".ci/packages.sh": "require_linux() { :; }; install_missing() { :; }", "code/first/a.c": "",
+                    ".ci/packages.sh": STUBS, "code/first/a.c": "",
                     "code/first/a.h": "", "code/second/b.c": "", "code/second/only.h": ""})
         self.scripts(one="", two="", feature="")
 
@@ -109,8 +110,7 @@ class SmallProject(unittest.TestCase):
         self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped")
 
     def test_packages_for_tests_are_installed_beside_the_build_and_before_any_test(self):
-        self.write({"build.sh": f"touch {self.root}/built", ".ci/packages.sh": """check_packages=(client)
-            require_linux() { :; }
+        self.write({"build.sh": f"touch {self.root}/built", ".ci/packages.sh": STUBS + """check_packages=(client)
             install_missing() {
                 [[ ${2-} != client ]] || { until [[ -f built ]]; do sleep 0.1; done; sleep 1; touch installed; }
             }"""})

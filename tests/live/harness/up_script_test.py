@@ -81,6 +81,17 @@ class UpScript(unittest.TestCase):
         self.assertRegex(self.up(), f"(?s)asked for install .* python3-boto3\n.*{BUILD_BEGAN}")
         self.assertNotIn("boto3", self.up())
 
+    def test_an_old_compiler_makes_it_install_clang(self):
+        self.wrap("cc", '[ "$1" != -dumpversion ] || { echo 12; exit; }')
+        for tool, line in {"dpkg-query": 'case "$*" in *clang-22) ;; *) printf installed ;; esac', "sudo": 'exec "$@"',
+                           "apt-get": 'echo "asked for $*"; [ "$1" = update ]'}.items():
+            (self.tools / tool).write_text(f"#!/bin/sh\n{line}\n")
+            (self.tools / tool).chmod(0o755)
+        self.wrap("env", "")
+        output = self.up()
+        self.assertRegex(output, "asked for install .* clang-22\n")
+        self.assertNotIn(BUILD_BEGAN, output)
+
     def test_macos_is_sent_to_the_container(self):
         self.wrap("uname", "echo Darwin; exit")
         self.assertIn("docs/start/macos-and-windows.md", self.up())

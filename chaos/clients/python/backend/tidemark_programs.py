@@ -85,5 +85,5 @@ def _what_to_install(source: Path) -> str:
     lists = (source / ".ci/packages.sh").read_text()
     names = [name for kind in ("build", "library")
              for name in lists.partition(f"\n{kind}_packages=(")[2].partition(")")[0].split() if "$" not in name]
-    return ("The build needs Linux, a C compiler, CMake 3.25 and some libraries. On Debian or Ubuntu:\n\n"
+    return ("The build needs Linux, GCC 16 or clang 22, CMake 4.4 and some libraries. On Debian, get the rest so:\n\n"
             f"    sudo apt-get install {' '.join(names)}\n\n{ALTERNATIVES}")

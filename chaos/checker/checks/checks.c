@@ -2,6 +2,7 @@
 
 #include "chaos/checker/checks/checks.h"
 
+#include "chaos/base/text/text.h"
 #include "chaos/checker/measure/journey_story.h"
 #include "conflict/base/array.h"
 
@@ -55,6 +56,15 @@ static bool has_table(const struct evidence *evidence, const char *name)
     return false;
 }
 
+static bool has_function(const struct evidence *evidence, const char *subject)
+{
+    const char *suffix = strrchr(subject, ':');
+    if (suffix == NULL || strcmp(suffix, CHECK_TWICE_SUFFIX) != 0)
+        return evidence_has_function(evidence, subject);
+    char *name cleanup(text_release) = text_new("%.*s", (int)(suffix - subject), subject);
+    return evidence_has_function(evidence, name);
+}
+
 bool checks_know_subject(const struct outcome *outcome, const struct waiver *waiver)
 {
     const struct evidence *evidence = outcome->evidence;
@@ -64,7 +74,7 @@ bool checks_know_subject(const struct outcome *outcome, const struct waiver *wai
            (subjects & SUBJECT_OPERATION &&
             (has_operation(&evidence->operations, waiver->subject) ||
              has_operation(&evidence->journeys, waiver->subject))) ||
-           (subjects & SUBJECT_FUNCTION && evidence_has_function(evidence, waiver->subject));
+           (subjects & SUBJECT_FUNCTION && has_function(evidence, waiver->subject));
 }
 
 /* ---- Problems ---- */
@@ -73,7 +83,8 @@ void check_add(struct check_finding *finding, struct check_problem problem)
 {
     const struct scenario_checks *checks = &finding->outcome->scenario->checks;
     for (uint32_t i = 0; i < checks->waiver_count && problem.waiver == NULL; i++)
-        if (waiver_covers(&checks->waivers[i], finding->check, problem.subject))
+        if (waiver_covers(&checks->waivers[i], finding->check, problem.subject) ||
+            waiver_covers(&checks->waivers[i], finding->check, problem.narrower))
             problem.waiver = &checks->waivers[i];
     if (problem.threshold != NULL)
         problem.threshold->waived = problem.waiver != NULL;

@@ -21,8 +21,12 @@ struct check_problem {
     struct outcome_check *checker;    /* likewise */
     const struct waiver *waiver;      /* that covers it, or NULL; check_add finds it */
     bool has_output;                  /* the logs of the user's commands explain it */
-    const char *cause; /* a code for programs, if the check has chosen among several advices */
+    const char *cause;    /* a code for programs, if the check has chosen among several advices */
+    const char *narrower; /* a waiver's subject for only this kind of problem; may be NULL */
 };
+
+/* After a function's name in a waiver, it excuses double handling, and no missed change. */
+#define CHECK_TWICE_SUFFIX ":twice"
 
 struct check_finding {
     struct outcome *outcome;

@@ -183,32 +183,35 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
 {
     struct outcome *outcome = finding->outcome;
     const struct trigger_damage damage = count_damage(outcome->evidence, function);
+    const char *twice = outcome_text(outcome, "%s" CHECK_TWICE_SUFFIX, function->name);
     const struct {
         uint64_t count;
         enum scenario_metric metric; /* a threshold on it replaces this part */
-        const char *verb, *noun, *rest, *advice;
+        const char *verb, *noun, *rest, *advice, *narrower;
     } parts[] = {
         {damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
          damage.failed ? "The function failed when it was called. If it runs from your template, "
                          "see its errors in functions-REGION.log in the outage's folder."
-                       : "Give the function a trigger in each Region."},
+                       : "Give the function a trigger in each Region.",
+         NULL},
         {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
-         FILTER_ADVICE},
+         FILTER_ADVICE, twice},
         {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item", " as new in two Regions",
          "Create each item in one Region only, as with home rules, or make the function "
-         "idempotent."},
+         "idempotent.",
+         twice},
         {damage.elsewhere, SCENARIO_METRIC_COUNT,
          "handled the failing Region's changes, but not the", "change", " made elsewhere",
-         FILTER_ADVICE}};
+         FILTER_ADVICE, NULL}};
     for (size_t i = 0; i < array_len(parts); i++) {
         if (parts[i].count == 0 || outcome_has_threshold(outcome, parts[i].metric))
             continue;
         const char *text = outcome_text(
             outcome, "Function %s %s %s of table %s%s.", function->name, parts[i].verb,
             text_counted(parts[i].count, parts[i].noun).text, function->table, parts[i].rest);
-        check_add(finding,
-                  (struct check_problem){CHECK_FAILED, function->name, parts[i].count, text,
-                                         parts[i].advice, .metric = parts[i].metric});
+        check_add(finding, (struct check_problem){CHECK_FAILED, function->name, parts[i].count,
+                                                  text, parts[i].advice, .metric = parts[i].metric,
+                                                  .narrower = parts[i].narrower});
     }
 }
 

@@ -201,7 +201,8 @@ static json_t *list_waivers(const struct check_finding *finding)
             json_object_set(set, name, json_true());
             break;
         }
-        json_t *waiver cleanup(json_decrefp) = json_sprintf("%s=%s", name, problem->subject);
+        json_t *waiver cleanup(json_decrefp) = json_sprintf(
+            "%s=%s", name, problem->narrower != NULL ? problem->narrower : problem->subject);
         json_object_set(set, waiver != NULL ? json_string_value(waiver) : name, json_true());
     }
     return set;

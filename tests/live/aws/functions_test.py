@@ -205,6 +205,8 @@ class MoreApplications(Application):
             self.assertEqual(set(failed), {"triggers"})
             figures = json.loads((folder / f"out/{outage}/figures.json").read_text())["figures"]
             self.assertGreater(figures[figure], 0)
+            findings = json.loads((folder / "out/outages.json").read_text())["findings"]
+            self.assertEqual("SendReceipt:twice" in findings[0]["accept"], figure == "handled_twice")
 
 
 if __name__ == "__main__":

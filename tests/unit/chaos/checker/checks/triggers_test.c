@@ -133,6 +133,23 @@ static void a_threshold_replaces_only_its_part(void **state)
     }
 }
 
+static void a_waiver_of_double_handling_excuses_no_missed_change(void **state)
+{
+    (void)state;
+    static const char *const subjects[] = {"mail:twice", "mail"};
+    for (int row = 0; row < 4; row++) {
+        const bool misses = row & 1, is_whole = row & 2;
+        struct replicas *model = begin(VERB_PROCESS_KILL);
+        struct waiver waiver = {.subject = subjects[is_whole], .check = CHECK_TRIGGERS};
+        model->scenario.checks.waivers = &waiver;
+        model->scenario.checks.waiver_count = 1;
+        add(model, 1, EU, MS, IN_US | IN_EU);
+        add(model, 2, EU, MS, misses ? 0 : IN_EU)->never = misses;
+        assert_true(checks_know_subject(&(struct outcome){.evidence = &model->evidence}, &waiver));
+        expect(model, misses && !is_whole ? CHECK_FAILED : CHECK_PASSED, 1 + misses);
+    }
+}
+
 static void changes_beyond_the_limit_are_a_gap(void **state)
 {
     (void)state;
@@ -258,6 +275,7 @@ int main(void)
         cmocka_unit_test(only_a_stop_strands_a_change_of_an_eventual_table),
         cmocka_unit_test(a_wipe_excuses_only_what_waited_for_its_trigger),
         cmocka_unit_test(a_threshold_replaces_only_its_part),
+        cmocka_unit_test(a_waiver_of_double_handling_excuses_no_missed_change),
         cmocka_unit_test(changes_beyond_the_limit_are_a_gap),
         cmocka_unit_test(a_run_without_deliveries_is_unknown_if_it_had_functions),
         cmocka_unit_test(the_journal_says_where_a_strong_change_was_made),

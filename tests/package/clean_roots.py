@@ -16,7 +16,7 @@ from pathlib import Path
 from harness.install_test import Installed
 from harness.manual_test import blocks
 from lib.cluster import ROOT, TIDEMARK, USA, item, main
-from roots import CACHE, Root, run
+from roots import CACHE, Root, copy_node, run
 
 DIST = Path(ROOT, "build/dist")
 USER = "tester"
@@ -153,7 +153,8 @@ class HelpersOn13(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.root = Root.copy_of(13, scratch(cls, CACHE) / "root")
-        cls.root.install("npm", "python3-venv", "python3-pytest", "python3-boto3")
+        cls.root.install("libatomic1", "python3-venv", "python3-pytest", "python3-boto3")
+        copy_node(cls.root.path("/usr/local"))
         assert not cls.root.compilers()
         add_project(cls.root, {"dist": DIST})
         cls.npm_install, cls.pip_install = example("docs/start/install.md", "--find-links").splitlines()

@@ -17,7 +17,7 @@ from pathlib import Path
 import engine
 from harness.manual_test import PAGES, blocks
 from lib.cluster import ROOT, main, wait_until
-from roots import CACHE, run
+from roots import CACHE, copy_node, run
 
 GUIDE = "docs/guides/containers.md"
 OWNER = 1234  # of the projects
@@ -172,10 +172,12 @@ class NodeImage(Case):
                                ("chaos/clients/node", "app/CLONE/chaos/clients/node"),
                                ("tests/live/programs/runners/node_modules", "node_modules")):
             shutil.copytree(Path(ROOT, source), project / target, symlinks=True, dirs_exist_ok=True)
+        copy_node(project / "node")
         (project / "app/package.json").write_text(
             json.dumps({"private": True, "scripts": {"test": "jest points.test.js"}}))
         (project / "Dockerfile").write_text(
-            "FROM debian:12-slim\nRUN apt-get update && apt-get install -y --no-install-recommends npm\n"
+            "FROM debian:12-slim\nRUN apt-get update && apt-get install -y --no-install-recommends libatomic1\n"
+            "COPY node /usr/local\n"
             f"COPY node_modules /node_modules\n{example(GUIDE, 'ENV PATH')}WORKDIR /app\nCOPY app .\n")
         build, cls.explore, cls.drill = example(GUIDE, "tidemark explore").splitlines()
         docker.must(build, project, seconds=1800)

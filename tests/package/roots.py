@@ -39,6 +39,16 @@ def run(*command: str | Path) -> str:
     return done.stdout
 
 
+def copy_node(prefix: Path) -> None:
+    """Copies this machine's Node and npm, because Debian's are too old. They need the package libatomic1."""
+    node, npm = run("sh", "-ec", 'realpath "$(command -v node)" "$(command -v npm)"').splitlines()
+    shutil.copytree(Path(npm).parents[1], prefix / "lib/node_modules/npm", symlinks=True)
+    (prefix / "bin").mkdir(exist_ok=True)
+    shutil.copy(node, prefix / "bin/node")
+    for name in "npm", "npx":
+        (prefix / "bin" / name).symlink_to(f"../lib/node_modules/npm/bin/{name}-cli.js")
+
+
 def mirror() -> str:
     found = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian", "Component: main").split()
     assert found, "apt knows no Debian mirror. Run apt-get update."

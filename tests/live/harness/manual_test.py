@@ -37,7 +37,7 @@ import yaml
 from harness import screenshots
 from lib.browser import MISSING
 from lib.cluster import BUILD, DEADLINE, ROOT, TIDEMARK, main
-from lib.processes import free_ports
+from lib.processes import debian_first, free_ports
 
 TREE = Path(ROOT)
 PAGES = [TREE / "README.md", *sorted(page for page in TREE.glob("docs/**/*.md")
@@ -89,7 +89,7 @@ class Clone:
         control = self.with_ports("127.0.0.1:8474")
         environment = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "TIDEMARK_"))}
         environment.update(
-            PATH=f"{os.path.dirname(TIDEMARK)}:/usr/bin:{os.environ['PATH']}", PYTHONDONTWRITEBYTECODE="1",
+            PATH=f"{os.path.dirname(TIDEMARK)}:{debian_first()}:{os.environ['PATH']}", PYTHONDONTWRITEBYTECODE="1",
             AWS_ACCESS_KEY_ID="any", AWS_SECRET_ACCESS_KEY="any", AWS_EC2_METADATA_DISABLED="true",
             AWS_CONFIG_FILE=os.devnull, AWS_SHARED_CREDENTIALS_FILE=os.devnull,
             TIDEMARK_ENDPOINT=self.with_ports("http://127.0.0.1:8000"), TIDEMARK_UP_PORT=str(self.port),

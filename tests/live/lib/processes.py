@@ -1,11 +1,27 @@
 # SPDX-License-Identifier: Apache-2.0
 """Processes and ports of this machine, as the live tests need to know them."""
 
+import atexit
+import functools
 import os
 import random
 import re
+import shutil
 import socket
+import tempfile
 import time
+
+
+@functools.cache
+def debian_first() -> str:
+    """Folders to put first on PATH. They have Debian's python3 and aws, but the Node of this test's own PATH,
+    because Debian's is too old."""
+    folder = tempfile.mkdtemp(prefix="tidemark-node-")
+    atexit.register(shutil.rmtree, folder)
+    for name in "node", "npm", "npx":
+        if program := shutil.which(name):
+            os.symlink(os.path.abspath(program), os.path.join(folder, name))
+    return f"{folder}:/usr/bin"
 
 
 def children_of(pid: int) -> list[int]:

@@ -11,11 +11,12 @@ from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK
 from lib.drill import PASS, json_lines
+from lib.processes import debian_first
 from lib.sandbox import require_namespaces
 
 APPLICATIONS, EXAMPLE = Path(PROGRAMS, "serverless"), Path(ROOT, "docs/examples/serverless")
 SHORT = "--routing", "interval=500ms,checkers=1,threshold=2,ttl=200ms", "--before", "1s", "--for", "5s", "--after", "2s"
-ENVIRONMENT = {**os.environ, "PATH": f"/usr/bin:{os.environ['PATH']}"}  # that python3 has boto3
+ENVIRONMENT = {**os.environ, "PATH": f"{debian_first()}:{os.environ['PATH']}"}  # that python3 has boto3
 
 
 class Application(unittest.TestCase):

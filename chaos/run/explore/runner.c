@@ -266,14 +266,25 @@ static void add_picking(const struct runner *runner, const json_t *places, bool 
     struct buf value cleanup(buf_deinit) = {0};
     if (kind->picking == PICK_GO)
         selection_pick_go(places, exact, &value);
-    else if (kind->picking == PICK_TITLE)
-        selection_pick_title(json_array_get(places, 0), &value);
+    else if (kind->picking == PICK_TITLE || kind->picking == PICK_VITEST)
+        selection_pick_title(json_array_get(places, 0), kind->picking == PICK_VITEST, &value);
     else
         selection_pick_pytest(json_array_get(places, 0), runner->places, &value, &skipped);
     if (value.len <= SELECTION_BYTES_MAX)
         add_options(to, kind->pick, buf_text(&value));
     for (uint32_t i = 0; i < skipped.count; i++)
         add_options(to, kind->select, skipped.at[i]);
+}
+
+/* Escapes each backslash outside the quotes, because Mocha drops one within them too. */
+static void append_variable_word(struct buf *to, const char *word)
+{
+    char *copy cleanup(text_release) = xstrdup(word), *rest = copy;
+    text_append_shell_word(to, strsep(&rest, "\\"));
+    while (rest != NULL) {
+        buf_append_text(to, "\\\\");
+        text_append_shell_word(to, strsep(&rest, "\\"));
+    }
 }
 
 /* Puts the options into the runner's variable. The user's own value comes last, so that it wins. */
@@ -283,7 +294,7 @@ static void set_variable(struct runner *runner, const struct text_list *options)
     buf_printf(&entry, "%s=", runner->kind->variable);
     size_t name_len = entry.len;
     for (uint32_t i = 0; i < options->count; i++) {
-        text_append_shell_word(&entry, options->at[i]);
+        append_variable_word(&entry, options->at[i]);
         buf_append_u8(&entry, ' ');
     }
     for (uint32_t i = 0; i < runner->environment.count; i++) {

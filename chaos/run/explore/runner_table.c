@@ -94,7 +94,7 @@ const struct runner_kind runner_kinds[] = {
      .selection = SELECT_SKIP_GLOBS,
      .select = {"--exclude=@"},
      .own_selection = "--shard|--root|-r|--dir",
-     .picking = PICK_TITLE,
+     .picking = PICK_VITEST,
      .pick = {"--testNamePattern=@"},
      .own_pick = "-t|--testNamePattern",
      .group = group_of_path},

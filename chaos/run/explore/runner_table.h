@@ -22,9 +22,10 @@ enum runner_selection {
 /* How a runner is told to run single tests of its groups. */
 enum runner_picking {
     PICK_NONE,
-    PICK_TITLE, /* a regex for the test's full title */
-    PICK_GO,    /* a regex for each level of subtests */
-    PICK_PYTEST /* the function's name, and `select` for the other tests that it matches */
+    PICK_TITLE,  /* a regex for the test's full title */
+    PICK_VITEST, /* the same, with ` > ` after the title of each group */
+    PICK_GO,     /* a regex for each level of subtests */
+    PICK_PYTEST  /* the function's name, and `select` for the other tests that it matches */
 };
 
 /* In all options, a last `@` stands for a value. */

@@ -73,12 +73,18 @@ void selection_skip_classes(const json_t *only, json_t *known, struct buf *to)
     }
 }
 
-/* Vitest may put a blank before a title. */
-void selection_pick_title(const json_t *place, struct buf *to)
+/* With `arrows`, lets each blank stand for ` > ` too: Vitest joins titles with a blank in its
+ * report, but with an arrow for its filter. It may also put a blank before a title. */
+void selection_pick_title(const json_t *place, bool arrows, struct buf *to)
 {
-    const char *title = json_get_text(place, "title");
+    char *title cleanup(text_release) = xstrdup(json_get_text(place, "title"));
+    char *rest = title + strspn(title, " ");
     buf_append_text(to, "^\\s*");
-    append_regex_literal(to, title + strspn(title, " "));
+    append_regex_literal(to, strsep(&rest, " "));
+    while (rest != NULL) {
+        buf_append_text(to, arrows ? "\\x20(\\x3e\\x20)?" : "\\x20");
+        append_regex_literal(to, strsep(&rest, " "));
+    }
     buf_append_u8(to, '$');
 }
 

@@ -17,7 +17,7 @@ void selection_skip_regex(const json_t *only, const char *directory, struct text
 void selection_skip_classes(const json_t *only, json_t *known, struct buf *to);
 /* The next three write the value for an option of `enum runner_picking`. A place is a test's
  * {group, class, title}, the last two as its runner has reported them. */
-void selection_pick_title(const json_t *place, struct buf *to);
+void selection_pick_title(const json_t *place, bool arrows, struct buf *to);
 /* Picks the top-level tests of an array of places. With `exact`, it picks the only one's subtest.
  */
 void selection_pick_go(const json_t *places, bool exact, struct buf *to);

@@ -106,7 +106,7 @@ class Jest(JavaScript, unittest.TestCase):
 
 
 class Vitest(JavaScript, unittest.TestCase):
-    SCRIPT = "vitest run --no-cache --globals --retry=1 --maxWorkers=3 --minWorkers=3 --sequence.shuffle.files"
+    SCRIPT = "vitest run --no-cache --globals --retry=1 --maxWorkers=3 --sequence.shuffle.files"
     PATIENCE, BROKEN = "--testTimeout", 'points.test.js > points expire <after> a year # or "so"'
 
 

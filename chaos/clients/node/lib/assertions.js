@@ -10,6 +10,7 @@ const { expectStates, loneTest } = require('./runner.js');
 /** @typedef {{end: 'passed' | 'failed' | 'check_failed' | 'timed_out' | 'dropped', error?: unknown}} Outcome */
 
 const NO_COUNT = { assertionCalls: 0, expectedAssertionsNumber: null, isExpectingAssertions: false };
+const SNAPSHOT_METHODS = ['match', 'fail', 'probeExpectedSnapshot', 'processDomainSnapshot'];
 
 /** @type {AsyncLocalStorage<object>} A run's view of the snapshots. It stays with a run that outlives its search. */
 const ownView = new AsyncLocalStorage();
@@ -24,7 +25,7 @@ const diverted = new WeakSet();
 function divert(snapshots) {
   if (diverted.has(snapshots)) return;
   diverted.add(snapshots);
-  for (const name of ['match', 'fail'].filter((each) => snapshots[each])) {
+  for (const name of SNAPSHOT_METHODS.filter((each) => snapshots[each])) {
     const method = snapshots[name];
     snapshots[name] = function (/** @type {unknown[]} */ ...args) {
       const view = presentView ?? ownView.getStore();
@@ -43,6 +44,8 @@ function divert(snapshots) {
 function talliesOf(snapshots) {
   return Object.fromEntries(Object.entries(snapshots).flatMap(([name, value]) => {
     if (Array.isArray(value)) return [[name, [...value]]];
+    // Start empty, because Jest notes there what a retry of the test must undo, which is only the first run's work.
+    if (value?.[Symbol.toStringTag] === 'WeakMap') return [[name, new WeakMap()]];
     if (value?.[Symbol.toStringTag] !== 'Map') return [];
     return [[name, Object.assign(Object.setPrototypeOf(new Map(value), Object.getPrototypeOf(value)), value)]];
   }));

@@ -20,8 +20,10 @@ function globalExpectState() {
 /** @returns {any} the runner's record of the present test, unless other tests run beside it */
 function loneTest() {
   const test = jestState()?.currentlyRunningTest ?? globals.__vitest_worker__?.current;
-  return test?.type === 'test' && !test.concurrent && !globalExpectState()?.currentConcurrentTestName?.()
-    ? test : undefined;
+  // Compare the names, because Jest's `currentConcurrentTestName` names the caller's test also if that runs alone.
+  const { currentTestName, currentConcurrentTestName } = globalExpectState() ?? {};
+  const isCaller = (currentConcurrentTestName?.() ?? currentTestName) === currentTestName;
+  return test?.type === 'test' && !test.concurrent && isCaller ? test : undefined;
 }
 
 /** @returns {any[]} the states of the global `expect`, and of Vitest's `context.expect` if the test has taken it */
@@ -46,7 +48,7 @@ function testTimeout() {
 /** @returns {string | undefined} the present test's name, with those of its groups */
 function testName() {
   const name = loneTest() && globalExpectState()?.currentTestName;
-  return typeof name === 'string' ? Buffer.from(name).toString().replaceAll('\0', '\uFFFD') : undefined;
+  return typeof name === 'string' ? name.toWellFormed().replaceAll('\0', '\uFFFD') : undefined;
 }
 
 /** @returns {boolean} whether other workers run tests beside this one */

@@ -23,9 +23,6 @@ const { cleanEnvironment, entriesOf, pathsOf, tableArguments, tableBody } = requ
  */
 
 const WAIT_MS = 30_000;
-// Early versions of Node 18 lack the symbol. Compilers of `await using` then fall back on the registered one.
-/** @type {typeof Symbol.asyncDispose} */
-const ASYNC_DISPOSE = /** @type {any} */ (Symbol.asyncDispose ?? Symbol.for('Symbol.asyncDispose'));
 
 class Cluster {
   #up;
@@ -114,7 +111,7 @@ class Cluster {
     const end = async () => {
       await this.request('DELETE', route(['faults', id]));
     };
-    return { id, end, [ASYNC_DISPOSE]: end };
+    return { id, end, [Symbol.asyncDispose]: end };
   }
 
   /** @type {api.Cluster['requestFault']} */
@@ -429,7 +426,7 @@ class Cluster {
   async loadTables(files, tableOptions = {}) {
     const args = [`--endpoint=${this.endpoint.split('://')[1]}`,
       ...tableArguments(tableOptions), ...pathsOf('files', files)];
-    let program = '';
+    let program;
     try {
       program = findProgram(this.#programs);
     } catch {
@@ -474,7 +471,7 @@ class Cluster {
     await this.#up?.stop();
   }
 
-  [ASYNC_DISPOSE]() {
+  [Symbol.asyncDispose]() {
     return this.stop();
   }
 }

@@ -24,4 +24,5 @@ function refuseUnknown(rest) {
   if (name !== undefined) throw new TidemarkError(`There is no option '${name}'.`);
 }
 
-module.exports = { TidemarkError, refuseUnknown };
+exports.TidemarkError = TidemarkError;
+exports.refuseUnknown = refuseUnknown;

@@ -8,8 +8,6 @@ const os = require('node:os');
 const path = require('node:path');
 const { TidemarkError } = require('./error.js');
 
-const MACHINES = new Map([['x64', 'x86_64'], ['arm64', 'aarch64']]);
-
 /**
  * tidemark-region must lie beside the program. That tells it from the launchers of the npm and pip packages.
  * @param {string} folder
@@ -32,8 +30,8 @@ function programIn(folder) {
 function findProgram(choice = process.env.TIDEMARK_PROGRAMS) {
   const named = choice !== 'none' && choice;
   const packed = path.join(__dirname, '..', 'programs');
-  // A release's package has a folder for each kind of machine, as uname names it. Node 18.8 lacks os.machine().
-  const released = path.join(packed, `${os.type()}-${MACHINES.get(process.arch)}`);
+  // A release's package has a folder for each kind of machine, as uname names it.
+  const released = path.join(packed, `${os.type()}-${os.machine()}`);
   const folders = named ? [named] : [packed, released, ...(process.env.PATH ?? '').split(':')];
   for (const folder of folders) {
     const program = programIn(folder);

@@ -293,4 +293,5 @@ class Search {
   }
 }
 
-module.exports = { Search, underCommand };
+exports.Search = Search;
+exports.underCommand = underCommand;

@@ -153,4 +153,4 @@ class Stream {
   }
 }
 
-module.exports = { Stream };
+exports.Stream = Stream;

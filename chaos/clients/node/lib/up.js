@@ -36,7 +36,7 @@ const SHAPES = {
 };
 
 /**
- * @param {keyof SHAPES} option
+ * @param {keyof typeof SHAPES} option
  * @param {unknown} value
  */
 function wrongShape(option, value) {
@@ -45,7 +45,7 @@ function wrongShape(option, value) {
 }
 
 /**
- * @param {keyof SHAPES} option
+ * @param {keyof typeof SHAPES} option
  * @param {import('../index').Path | readonly import('../index').Path[]} files
  * @returns {string[]}
  */
@@ -59,7 +59,7 @@ function pathsOf(option, files) {
 
 /**
  * @template Value
- * @param {keyof SHAPES} option
+ * @param {keyof typeof SHAPES} option
  * @param {Readonly<Record<string, Value>>} object
  * @returns {[string, Value][]}
  */
@@ -70,7 +70,7 @@ function entriesOf(option, object) {
 }
 
 /**
- * @param {keyof SHAPES} option
+ * @param {keyof typeof SHAPES} option
  * @param {Readonly<Record<string, string | number>>} object
  * @returns {string[]} NAME=VALUE
  */
@@ -108,7 +108,7 @@ function tableArguments({ items = {}, parameters = {}, ...rest }) {
 }
 
 /**
- * @param {keyof SHAPES} option
+ * @param {keyof typeof SHAPES} option
  * @param {import('../index').Path | readonly import('../index').Path[]} files
  * @returns {Record<string, string>}
  */
@@ -301,4 +301,10 @@ class Up {
   }
 }
 
-module.exports = { Up, argumentsOf, cleanEnvironment, entriesOf, pathsOf, tableArguments, tableBody };
+exports.Up = Up;
+exports.argumentsOf = argumentsOf;
+exports.cleanEnvironment = cleanEnvironment;
+exports.entriesOf = entriesOf;
+exports.pathsOf = pathsOf;
+exports.tableArguments = tableArguments;
+exports.tableBody = tableBody;

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 // Puts two orders, each in a span of OpenTelemetry, and prints their trace ids as JSON. No exporter is set.
 
-import { trace } from "@opentelemetry/api";
+import { context, propagation, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { W3CTraceContextPropagator } from "@opentelemetry/core";
 import { HttpInstrumentation } from "@opentelemetry/instrumentation-http";
-import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
+import { TracerProvider } from "@opentelemetry/sdk-trace";
 
-new NodeTracerProvider().register();
+context.setGlobalContextManager(new AsyncLocalStorageContextManager());
+propagation.setGlobalPropagator(new W3CTraceContextPropagator());
+trace.setGlobalTracerProvider(new TracerProvider());
 new HttpInstrumentation().enable();
 const { DynamoDBClient, PutItemCommand } = await import("@aws-sdk/client-dynamodb"); // after the instrumentation
 

@@ -14,7 +14,7 @@ from pathlib import Path
 from harness.manual_test import blocks
 from lib.cluster import ROOT, main
 from lib.inheritance import ENVIRONMENT
-from roots import CACHE, Root, run
+from roots import CACHE, Root, copy_node, run
 
 USER = "tester"
 HOME = f"/home/{USER}"
@@ -34,9 +34,7 @@ class Debian12(unittest.TestCase):
         root.path(f"/etc/sudoers.d/{USER}").write_text(f"{USER} ALL=(ALL) NOPASSWD: ALL\n")
         run("git", "clone", "--no-hardlinks", ROOT, root.path(CLONE))
         root.run("chown", "--recursive", f"{USER}:", CLONE)
-        node = Path(shutil.which("node")).resolve().parents[1]  # Debian has no Node.js 26
-        for part in "bin/node", "bin/npm", "bin/npx", "lib/node_modules":
-            run("cp", "--archive", node / part, root.path(f"/usr/local/{part}"))
+        copy_node(root.path("/usr/local"))
         self.environment = {"HOME": HOME, "USER": USER, "PATH": USER_PATH}
         if authorities := ENVIRONMENT.get("NODE_EXTRA_CA_CERTS"):  # npm needs them to reach its registry from here
             shutil.copyfile(authorities, root.path("/etc/npm-ca.crt"))

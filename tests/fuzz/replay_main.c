@@ -20,7 +20,7 @@ static void replay_file(const char *directory, const char *name)
         return;
     fseek(file, 0, SEEK_END);
     size_t size = (size_t)ftell(file);
-    rewind(file);
+    fseek(file, 0, SEEK_SET);
     uint8_t *data = xmalloc(size);
     size = fread(data, 1, size, file);
     fclose(file);

@@ -3,7 +3,8 @@
 # Installs into build/sdks/ the tools and SDKs that Debian lacks, or has too old. ./check runs this beside its builds,
 # and puts build/sdks/bin first on PATH.
 #
-#   .ci/sdks.sh STAGE...    tidy: the linters for Go and Java; sdks: what tests/live/sdks/ needs
+#   .ci/sdks.sh STAGE...    tidy: the linters for Go and Java; sdks: what tests/live/sdks/ needs;
+#                           live: pytest and boto3 for the tests that install the pip package
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -26,8 +27,11 @@ jars() { mvn --batch-mode --quiet --file "$2" "$copy_dependencies" -DoutputDirec
 
 older_jars() { jars "$@" -Dsdk.version=2.40.2; } # from before AWS changed the default retries
 
+# Use Python's real path. The sandbox tests give up root, and then cannot follow a link in root's home, such as pyenv's.
 venv() {
-    python3 -m venv "$1" && "$1/bin/pip" install --quiet --no-deps --requirement "$2" && "$1/bin/pip" check
+    local python
+    python=$(realpath "$(python3 -c 'import sys; print(sys.executable)')")
+    "$python" -m venv "$1" && "$1/bin/pip" install --quiet --no-deps --requirement "$2" && "$1/bin/pip" check
 }
 
 conda_gradle() {
@@ -57,6 +61,8 @@ install_sdks() {
     go build -C tests/live/programs/old_sdks -o /dev/null
     go build -C tests/live/programs/serverless/go -o /dev/null
 }
+
+install_live() { provide pytest venv tests/live/programs/python/pytest.txt; }
 
 mkdir -p "$tools/bin"
 PATH=$tools/bin:$PATH

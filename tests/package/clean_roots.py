@@ -22,6 +22,7 @@ DIST = Path(ROOT, "build/dist")
 USER = "tester"
 PROJECT = f"/home/{USER}/project"
 ARCHIVE_PREFIX = f"/home/{USER}/my tools: tidemark"
+PYTHON_PREFIX = "/opt/python"
 
 
 def scratch(test_class, parent=None):
@@ -44,6 +45,15 @@ def add_project(root, folders):
         shutil.copytree(source, project / name, dirs_exist_ok=True)
     (project / "package.json").write_text(json.dumps({"private": True, "scripts": {"test": "jest points.test.js"}}))
     root.run("chown", "--recursive", f"{USER}:", PROJECT)
+
+
+def add_python(root):
+    """Copies in the Python of .ci/sdks.sh with its pytest and boto3, because Debian's is too old for the package."""
+    pinned, prefix = Path(ROOT, "build/sdks/pytest"), root.path(PYTHON_PREFIX)
+    base = run(pinned / "bin/python", "-c", "import sys; print(sys.base_prefix)").strip()
+    shutil.copytree(base, prefix, symlinks=True, ignore=shutil.ignore_patterns("site-packages"))
+    packages, = pinned.glob("lib/python*/site-packages")
+    shutil.copytree(packages, prefix / packages.relative_to(pinned))
 
 
 class Checksums(unittest.TestCase):
@@ -153,8 +163,9 @@ class HelpersOn13(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.root = Root.copy_of(13, scratch(cls, CACHE) / "root")
-        cls.root.install("libatomic1", "python3-venv", "python3-pytest", "python3-boto3")
+        cls.root.install("libatomic1")
         copy_node(cls.root.path("/usr/local"))
+        add_python(cls.root)
         assert not cls.root.compilers()
         add_project(cls.root, {"dist": DIST})
         cls.npm_install, cls.pip_install = example("docs/start/install.md", "--find-links").splitlines()
@@ -167,8 +178,8 @@ class HelpersOn13(unittest.TestCase):
                                     "npx jest jest.test.js"), r"Tests: +1 passed, 1 total")
 
     def test_pip(self):
-        self.assertIn("= 1 passed", self.shell("python3 -m venv --system-site-packages venv", ". venv/bin/activate",
-                                               self.pip_install, "tidemark --version",
+        self.assertIn("= 1 passed", self.shell(f"{PYTHON_PREFIX}/bin/python3 -m venv --system-site-packages venv",
+                                               ". venv/bin/activate", self.pip_install, "tidemark --version",
                                                "python -m pytest test_orders.py"))
 
 

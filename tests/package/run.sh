@@ -19,6 +19,7 @@ install_toolchain "$PWD/build"
 case ${1:-} in
 clean_roots)
     install_missing build/packages.log qemu-user ca-certificates
+    .ci/sdks.sh live
     chaos/package/release.sh
     (cd tests/live/programs/runners && npm ci --no-fund --no-audit)
     ;;

@@ -1,7 +1,7 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """The npm and pip packages, as their users meet them: packed from this build, and installed from those files into
-fresh projects. A project has only the package. The test runners and SDKs come from runners/ and from Debian.
+fresh projects. A project has only the package. The test runners and SDKs come from runners/ and python/pytest.txt.
 
 With TIDEMARK_FROM_SOURCE=1, pip also compiles the programs (the target pip_from_source)."""
 
@@ -10,7 +10,6 @@ import contextlib
 import csv
 import functools
 import hashlib
-import importlib.util
 import json
 import os
 import re
@@ -29,6 +28,7 @@ from lib.cluster import BUILD, DEADLINE, ROOT, TIDEMARK, USA, main, wait_until
 CLIENTS = Path(ROOT, "chaos/clients")
 EXAMPLES = CLIENTS / "examples"
 RUNNERS = Path(ROOT, "tests/live/programs/runners")
+PYTHON = Path(ROOT, "build/sdks/pytest/bin/python")  # Debian's is too old for the pip package
 WORK = Path(tempfile.mkdtemp(prefix="tidemark-clients-")).resolve()
 PROGRAMS = ["tidemark", "tidemark-disk.so", "tidemark-region", "tidemark-witness"]
 VERSION = subprocess.check_output([TIDEMARK, "--version"], text=True).split()[-1]
@@ -37,8 +37,7 @@ PIP = ["-m", "pip", "install", "--no-index", "--no-cache-dir", "--no-compile", "
 
 needs_node = unittest.skipUnless(shutil.which("npm") and (RUNNERS / "node_modules").is_dir(),
                                  "Jest and Vitest are not installed (npm ci in tests/live/programs/runners)")
-needs_python = unittest.skipUnless(all(map(importlib.util.find_spec, ("pip", "pytest", "xdist", "boto3"))),
-                                   "pip, pytest, pytest-xdist or boto3 is not installed")
+needs_python = unittest.skipUnless(PYTHON.exists(), "pytest and boto3 are not installed (.ci/sdks.sh live)")
 
 # Suites that start a cluster, say so in a file, and never end.
 JS_HANGS = """test('hangs', async () => {
@@ -51,7 +50,7 @@ VITEST_HANGS = "import fs from 'fs'; import { start } from 'tidemark'; import { 
 PYTEST_HANGS = "import time\ndef test_hangs(tidemark):\n    open('started', 'w').close()\n    time.sleep(600)\n"
 
 LATE = "-o", "tidemark_early_endpoint=false"  # the examples' pytest.ini has it on
-# Debian's boto3 ignores the variable. Without it the import fails, so this client never has the endpoint of AWS.
+# Read the variable here, so that the import fails without it, and this client never has the endpoint of AWS.
 EARLY_CONFTEST = """import os, boto3, pytest
 CLIENT = boto3.client("dynamodb", endpoint_url=os.environ["AWS_ENDPOINT_URL_DYNAMODB"])
 TABLES = CLIENT.list_tables()["TableNames"]
@@ -74,6 +73,11 @@ def packages():
     """The wheel, the sdist and the npm tarball, as the target `clients` makes them."""
     command = [sys.executable, "-B", CLIENTS / "python/backend/tidemark_pack.py", BUILD, WORK / "packages"]
     return dict(zip(("wheel", "sdist", "npm"), subprocess.check_output(command, text=True).splitlines()))
+
+
+def site_packages(prefix):
+    folder, = prefix.glob("lib/python*/site-packages")
+    return folder
 
 
 def open_sockets():
@@ -101,7 +105,9 @@ class Project:
         return self
 
     def with_venv(self):
-        self.run(sys.executable, "-m", "venv", "--without-pip", "--system-site-packages", "venv")
+        """Makes an empty environment that also sees the packages of PYTHON: pip, pytest and boto3."""
+        self.run(PYTHON, "-m", "venv", "--without-pip", "venv")
+        (site_packages(self.folder / "venv") / "pinned.pth").write_text(f"{site_packages(PYTHON.parents[1])}\n")
         return self
 
     def run(self, *command, status=0, timeout=5 * DEADLINE, **variables):
@@ -373,7 +379,7 @@ class Backend(RunnerTest):
 
     def test_a_failed_build_says_what_to_install(self):
         project = Project("pip-failing")
-        build = sys.executable, "-c", "import tidemark_build; tidemark_build.build_wheel('.')"
+        build = PYTHON, "-c", "import tidemark_build; tidemark_build.build_wheel('.')"
         backend = str(CLIENTS / "python/backend")
         for lack in {"PATH": str(project.temporary)}, {"CC": "no-such-compiler"}:
             output = project.run(*build, status=1, PYTHONPATH=backend, **lack)
@@ -401,7 +407,7 @@ class Release(unittest.TestCase):
     def test_pip_chooses_a_wheel_for_each_system(self):
         project = Project("pip-release")
         for ending, *options in ((rf"manylinux_2_\d+_{os.uname().machine}",), ("any", "--platform=macosx_14_0_arm64")):
-            self.assertRegex(project.run(sys.executable, "-m", "pip", "download", "--no-index", "--no-deps", *options,
+            self.assertRegex(project.run(PYTHON, "-m", "pip", "download", "--no-index", "--no-deps", *options,
                                          "--find-links", self.out, "tidemark"), rf"Saved .*-{ending}\.whl")
 
     def test_npm_installs_everywhere_and_runs_the_programs_of_this_machine(self):

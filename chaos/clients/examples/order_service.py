@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """An order service. It writes to its home Region, and to the next Region when that fails."""
 
-from __future__ import annotations
-
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError

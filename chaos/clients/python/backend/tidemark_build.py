@@ -6,8 +6,6 @@ or none if that is `none`. Otherwise they are built from Tidemark's source: the 
 the copy in the sdist.
 """
 
-from __future__ import annotations
-
 import base64
 import csv
 import hashlib
@@ -38,7 +36,7 @@ License: Apache-2.0
 Classifier: Framework :: Pytest
 Classifier: Operating System :: POSIX :: Linux
 Classifier: Typing :: Typed
-Requires-Python: >=3.9
+Requires-Python: >=3.15
 Provides-Extra: boto3
 Requires-Dist: boto3; extra == "boto3"
 Description-Content-Type: text/markdown

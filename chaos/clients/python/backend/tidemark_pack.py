@@ -2,8 +2,6 @@
 """Makes the npm tarball, the wheels and the sdist: from a CMake build for the target `clients`, or from the portable
 archives for chaos/package/release.sh."""
 
-from __future__ import annotations
-
 import argparse
 import json
 import shutil

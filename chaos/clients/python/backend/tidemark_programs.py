@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The programs that a package carries: built from Tidemark's source, or taken from a build or an installation."""
 
-from __future__ import annotations
-
 import os
 import re
 import shutil

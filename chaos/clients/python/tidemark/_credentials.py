@@ -2,8 +2,6 @@
 """Replaces the AWS credentials in this process's environment with made-up keys, so that a call which misses the
 cluster cannot act on a real account. chaos/scenario/credentials.c gives the reasons for these lists."""
 
-from __future__ import annotations
-
 import os
 import re
 

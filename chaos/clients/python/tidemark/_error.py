@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The package's one kind of error, and its warning."""
 
-from __future__ import annotations
-
 import sys
 import warnings
 from typing import Any

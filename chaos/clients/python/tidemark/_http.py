@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """One JSON request under a timeout. Unlike urllib, http.client follows no proxy variable."""
 
-from __future__ import annotations
-
 import http.client
 import json
 from contextlib import closing

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """One call of a Lambda handler, as the Python runtime makes it."""
 
-from __future__ import annotations
-
 import copy
 import inspect
 import sys

@@ -3,8 +3,6 @@
 earlier ones have ended, because real users keep arriving during an outage. Each call has a daemon thread, so one that
 hangs delays neither the schedule nor the exit."""
 
-from __future__ import annotations
-
 import inspect
 import itertools
 import math

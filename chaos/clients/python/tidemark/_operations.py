@@ -3,8 +3,6 @@
 its start and one for its end, so that Tidemark also sees work that never ends. A line of the file is a single write in
 append mode, so processes and threads need no lock."""
 
-from __future__ import annotations
-
 import functools
 import json
 import os

@@ -2,15 +2,12 @@
 """Finds the program `tidemark`: in the directory that the caller or TIDEMARK_PROGRAMS names, else in this package, else
 on the PATH."""
 
-from __future__ import annotations
-
 import os
 from pathlib import Path
-from typing import Union
 
 from ._error import TidemarkError
 
-StrPath = Union[str, "os.PathLike[str]"]
+StrPath = str | os.PathLike[str]
 
 
 def find_program(named: StrPath | None = None) -> str:

@@ -3,8 +3,6 @@
 runs the test once more in the usual way, without function fixtures and with the search's verdict for a body. So
 marks, plugins and pytest-xdist see one ordinary test."""
 
-from __future__ import annotations
-
 import hashlib
 import inspect
 import re

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The measurements of /v1/live-report. Reading an unknown one raises, with the cluster's text."""
 
-from __future__ import annotations
-
 import abc
 import math
 from typing import Any, Literal

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: Apache-2.0
 """The two ways to a Cluster: start one, or attach to one that runs."""
 
-from __future__ import annotations
-
 import os
 import time
 import warnings

@@ -2,8 +2,6 @@
 """What Lambda's event source mapping does for a stream: batches, checkpoints and retries. It runs only when the test
 calls deliver(). The rules are those of "Configuring partial batch response with DynamoDB and Lambda" in AWS's guide."""
 
-from __future__ import annotations
-
 import json
 from dataclasses import dataclass, field
 from typing import Any

@@ -2,8 +2,6 @@
 """The process `tidemark up`, from its start to its end. --with-parent ends it with this process, so nothing here
 depends on an exit handler or a thread."""
 
-from __future__ import annotations
-
 import json
 import os
 import reprlib
@@ -12,7 +10,7 @@ import subprocess
 import tempfile
 import time
 from pathlib import Path
-from typing import Any, Iterable, Mapping, Sequence, Union
+from typing import Any, Iterable, Mapping, Sequence
 
 from ._error import TidemarkError
 from ._programs import StrPath
@@ -20,7 +18,7 @@ from ._programs import StrPath
 LOG_TAIL_BYTES = 64 * 1024
 STOP_TIMEOUT = 30  # `up` itself kills its Regions after 5 s
 
-Paths = Union[StrPath, Iterable[StrPath]]
+Paths = StrPath | Iterable[StrPath]
 
 # What each option takes, for callers without a type checker.
 SHAPES = {

@@ -6,8 +6,6 @@ so has a cluster of its own. With `tidemark_early_endpoint` the cluster starts b
 A project that has settings for the plugin gets made-up AWS keys by then.
 """
 
-from __future__ import annotations
-
 import os
 import threading
 from contextlib import ExitStack, contextmanager, nullcontext
@@ -23,7 +21,7 @@ from ._search import under_command
 
 RUNNER_POLL = 0.1
 SETTINGS = "config", "regions", "tables", "items", "parameters", "args", "control", "early_endpoint"
-EARLY: dict[pytest.Config, Cluster] = {}  # config.stash would need pytest 7
+EARLY = pytest.StashKey[Cluster]()
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -126,8 +124,7 @@ def pytest_load_initial_conftests(early_config: pytest.Config) -> None:
         cluster = stack.enter_context(_running(_options_of(early_config), "PYTEST_XDIST_WORKER" in os.environ))
     except (TidemarkError, pytest.fail.Exception) as error:
         raise pytest.UsageError(f"tidemark_early_endpoint: {error}") from error
-    EARLY[early_config] = cluster
-    stack.callback(EARLY.pop, early_config)
+    early_config.stash[EARLY] = cluster
     _set_variables(cluster, stack.enter_context(pytest.MonkeyPatch.context()))
 
 
@@ -141,7 +138,7 @@ def pytest_configure(config: pytest.Config) -> None:
         if (getattr(config.option, "numprocesses", None) or 0) not in (0, 1):
             raise pytest.UsageError("Under `tidemark explore`, workers would share one cluster. Leave out -n.")
         config.pluginmanager.register(_UnderCommand(attach()))
-    if config.getini("tidemark_early_endpoint") and config not in EARLY:
+    if config.getini("tidemark_early_endpoint") and EARLY not in config.stash:
         raise pytest.UsageError("tidemark_early_endpoint: a conftest.py has loaded the plugin, which is too late. "
                                 "Add `-p tidemark.pytest_plugin` to addopts.")
 
@@ -193,7 +190,7 @@ def tidemark_cluster(tidemark_options: dict[str, Any], pytestconfig: pytest.Conf
     if "control" in tidemark_options and workers > 1:
         pytest.fail("The workers of pytest-xdist cannot share one cluster: each would reset it under the others. "
                     "Leave out tidemark_control or -n.", pytrace=False)
-    early = EARLY.get(pytestconfig)
+    early = pytestconfig.stash.get(EARLY, None)
     if early and tidemark_options != _options_of(pytestconfig):
         pytest.fail("With tidemark_early_endpoint the cluster starts before an override of tidemark_options is read. "
                     "Use settings such as tidemark_args.", pytrace=False)

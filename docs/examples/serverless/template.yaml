@@ -3,7 +3,7 @@ Transform: AWS::Serverless-2016-10-31
 
 Globals:
   Function:
-    Runtime: python3.11
+    Runtime: python3.15
     CodeUri: src/
     Timeout: 5
     Environment:

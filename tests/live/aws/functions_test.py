@@ -27,7 +27,7 @@ def function(name, **properties):
     """Returns a SAM function with the route GET /NAME."""
     route = {"Type": "HttpApi", "Properties": {"Method": "get", "Path": f"/{name}"}}
     return {"Type": "AWS::Serverless::Function", "Properties": {
-        "Runtime": "python3.11", "Handler": "index.handler", "Timeout": 30, "Events": {"Get": route}, **properties}}
+        "Runtime": "python3.15", "Handler": "index.handler", "Timeout": 30, "Events": {"Get": route}, **properties}}
 
 
 def build_with_sam(folder):

@@ -36,7 +36,7 @@ class Applications(Application):
     def test_the_runtime_client_for_python(self):
         folder = self.copy(EXAMPLE)
         template = folder / "template.yaml"
-        template.write_text(template.read_text().replace("python3.11", "provided.al2023"))
+        template.write_text(template.read_text().replace("python3.15", "provided.al2023"))
         bootstrap = folder / "src/bootstrap"
         bootstrap.write_text(f'#!/bin/sh\nexec {INSTALLED}/boto3/bin/python -m awslambdaric "$_HANDLER"')
         bootstrap.chmod(0o755)

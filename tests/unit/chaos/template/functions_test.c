@@ -25,7 +25,7 @@
         "HASH}], AttributeDefinitions: [{AttributeName: id, AttributeType: S}], "                  \
         "StreamSpecification: {StreamViewType: NEW_IMAGE}, Replicas: [{Region: " US                \
         "}, {Region: " EU "}]")
-#define SAM(more) RESOURCE("F", "Serverless::Function", "Runtime: python3.12, Handler: a.b, " more)
+#define SAM(more) RESOURCE("F", "Serverless::Function", "Runtime: python3.15, Handler: a.b, " more)
 #define EVENT(type, properties) SAM("Events: {E: {Type: " type ", Properties: {" properties "}}}")
 #define VARIABLE(value) SAM("Environment: {Variables: {V: " value "}}")
 #define URI                                                                                        \

@@ -2,7 +2,7 @@
 service: orders
 provider:
   name: aws
-  runtime: python3.11
+  runtime: python3.15
   environment:
     TABLE: !Ref Orders
 functions:

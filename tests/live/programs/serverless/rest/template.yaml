@@ -11,7 +11,7 @@ Resources:
   Handler:
     Type: AWS::Lambda::Function
     Properties:
-      Runtime: python3.11
+      Runtime: python3.15
       Handler: index.handler
       Timeout: 5
       Role: arn:aws:iam::111122223333:role/orders

@@ -21,7 +21,7 @@ check_packages=(python3-yaml python3-boto3 python3-grpcio protobuf-compiler pyth
     python3-pytest)
 deep_build_packages=(clang-22 libclang-rt-22-dev)
 deep_packages=(spin tcc clang-format clang-tidy-22 clang-tools-22 flake8 mypy shellcheck
-    golang-github-aws-aws-sdk-go-v2-dev python3-pytest-xdist python3-pip python3-venv postgresql
+    golang-github-aws-aws-sdk-go-v2-dev python3-pytest-xdist postgresql
     pgbouncer haproxy valgrind)
 has_micromamba() { command -v micromamba >/dev/null; }
 release_packages=(clang-22 gcc-aarch64-linux-gnu) # clang compiles for Arm, with that gcc's linker and runtime

@@ -107,9 +107,12 @@ class Engine:
     def write_docker(self) -> None:
         inside = f'{shlex.join(self.inside)} --wd="$PWD"'
         (self.work / "bin").mkdir()
+        # Let pip trust what this machine trusts, because it may reach PyPI through a mirror.
+        (self.work / "pip.conf").write_text("[global]\ncert = /etc/pip-ca.crt\n")
+        trust = f"-v {self.work}/pip.conf:/etc/pip.conf:ro -v /etc/ssl/certs/ca-certificates.crt:/etc/pip-ca.crt:ro"
         (self.work / "bin/docker").write_text(f"""#!/bin/sh
             case $1 in
-            build) shift; exec unshare --mount podman build --pull=never --layers --network=host "$@" ;;
+            build) shift; exec unshare --mount podman build --pull=never --layers --network=host {trust} "$@" ;;
             compose) shift; exec {inside} docker-compose "$@" ;;
             *) exec {inside} podman "$@" ;;
             esac

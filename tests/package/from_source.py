@@ -36,9 +36,9 @@ class Debian12(unittest.TestCase):
         root.run("chown", "--recursive", f"{USER}:", CLONE)
         copy_node(root.path("/usr/local"))
         self.environment = {"HOME": HOME, "USER": USER, "PATH": USER_PATH}
-        if authorities := ENVIRONMENT.get("NODE_EXTRA_CA_CERTS"):  # npm needs them to reach its registry from here
+        if authorities := ENVIRONMENT.get("NODE_EXTRA_CA_CERTS"):  # npm and pip need them to reach a mirror
             shutil.copyfile(authorities, root.path("/etc/npm-ca.crt"))
-            self.environment["NODE_EXTRA_CA_CERTS"] = "/etc/npm-ca.crt"
+            self.environment |= dict.fromkeys(("NODE_EXTRA_CA_CERTS", "PIP_CERT"), "/etc/npm-ca.crt")
 
     def shell(self, name, script):
         """Runs a script as the user. Returns its output, which also stays in build/roots."""

@@ -49,8 +49,8 @@ def copy_node(prefix: Path) -> None:
         (prefix / "bin" / name).symlink_to(f"../lib/node_modules/npm/bin/{name}-cli.js")
 
 
-def mirror() -> str:
-    found = run("apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian", "Component: main").split()
+def mirror(label: str = "Debian") -> str:
+    found = run("apt-get", "indextargets", "--format", "$(REPO_URI)", f"Label: {label}", "Component: main").split()
     assert found, "apt knows no Debian mirror. Run apt-get update."
     return found[0]
 
@@ -79,6 +79,9 @@ class Root:
         run("cp", "--archive", "--reflink=auto", bootstrap(release), folder)
         for name in ("hosts", "resolv.conf"):
             shutil.copy(Path("/etc", name), folder / "etc")
+        # Add the security updates, as Debian's installer and images do. Debian 12 has clang 22 only there.
+        (folder / "etc/apt/sources.list.d/security.list").write_text(
+            f"deb {mirror('Debian-Security')} {CODENAMES[release]}-security main\n")
         policy = folder / "usr/sbin/policy-rc.d"  # keeps packages from starting their services
         policy.write_text("#!/bin/sh\nexit 101\n")
         policy.chmod(0o755)

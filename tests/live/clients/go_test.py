@@ -19,7 +19,7 @@ UNOPTIMIZED = "-gcflags=github.com/...=-N -l -dwarf=false"  # the SDK compiles s
 
 
 @unittest.skipUnless(shutil.which("go") and os.path.isdir(PACKAGES + "/src/github.com/aws/aws-sdk-go-v2"),
-                     "the SDK for Go is not installed (golang-go, golang-github-aws-aws-sdk-go-v2-dev)")
+                     "Go or Debian's golang-github-aws-aws-sdk-go-v2-dev is not installed")
 class Go(ClusterTest):
     regions = (USA, EUROPE)
     options = ("--tls", "auto")

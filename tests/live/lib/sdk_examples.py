@@ -37,8 +37,7 @@ def compile_java(source, jars, folder):
 def compile_go(module, folder):
     """Returns the command that runs the module's program."""
     program = f"{folder}/go-{module.name}"
-    subprocess.run([INSTALLED / "bin/go", "build", "-buildvcs=false", "-o", program], cwd=module, check=True,
-                   timeout=10 * DEADLINE)
+    subprocess.run(["go", "build", "-buildvcs=false", "-o", program], cwd=module, check=True, timeout=10 * DEADLINE)
     return [program]
 
 

@@ -63,10 +63,10 @@ func TestEachEndOfARunFailsTheSearch(t *testing.T) {
 	c := shared(t)
 	for pattern, react := range map[string]func(testing.TB){
 		`1 finding.*explore_test.go:\d+: panic: boom`: func(testing.TB) { panic("boom") },
-		"1 finding.*fatal":                            func(t testing.TB) { t.Fatalf("fatal \x00\xff%9000s", ".") },
-		"1 finding.*Goexit":                           func(testing.TB) { runtime.Goexit() },
-		"1 finding.*cleanup":                          func(t testing.TB) { t.Cleanup(func() { t.Fatal("cleanup") }) },
-		"was skipped":                                 func(t testing.TB) { t.SkipNow() },
+		"1 finding.*fatal":   func(t testing.TB) { t.Fatalf("fatal \x00\xff%9000s", ".") },
+		"1 finding.*Goexit":  func(testing.TB) { runtime.Goexit() },
+		"1 finding.*cleanup": func(t testing.TB) { t.Cleanup(func() { t.Fatal("cleanup") }) },
+		"was skipped":        func(t testing.TB) { t.SkipNow() },
 	} {
 		fails(t, pattern, func(t testing.TB) { c.Explore(t, lostAnswers, onFault(c, react)) })
 	}

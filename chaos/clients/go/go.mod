@@ -1,7 +1,7 @@
 module tidemark.invalid/tidemarktest
 
-go 1.24
+go 1.27
 
-require github.com/aws/aws-sdk-go-v2 v1.49.0
+require github.com/aws/aws-sdk-go-v2 v1.52.1
 
-require github.com/aws/smithy-go v1.28.11 // indirect
+require github.com/aws/smithy-go v1.35.0 // indirect

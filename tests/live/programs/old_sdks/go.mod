@@ -1,6 +1,6 @@
 module example.com/putordersv1
 
-go 1.24
+go 1.27
 
 require github.com/aws/aws-sdk-go v1.55.8
 

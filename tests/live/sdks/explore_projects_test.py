@@ -82,7 +82,7 @@ class Go(Project, unittest.TestCase):
 
 
 class Java(Project):
-    FOLDER, MESSAGE = "java", "expected:<10> but was:<20>"
+    FOLDER, MESSAGE = "java", "expected: <10> but was: <20>"
     BUGS = {"lost-answer": "shop.PointsTest > givesTen",
             **dict.fromkeys(("unprocessed", "short-page"), "shop.StockTest > countsAll")}
 
@@ -92,7 +92,7 @@ class Maven(Java, unittest.TestCase):
 
 
 class Gradle(Java, unittest.TestCase):
-    PROGRAM, OUTPUT = ("gradle", "test"), "givesTen FAILED"
+    PROGRAM, OUTPUT = ("gradle", "test"), "givesTen() FAILED"
     BUGS = Java.BUGS if FULL else {"lost-answer": Java.BUGS["lost-answer"]}
 
     def budget(self):

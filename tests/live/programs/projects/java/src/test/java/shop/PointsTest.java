@@ -2,15 +2,15 @@
 
 package shop;
 
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assume.assumeNotNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
 public class PointsTest {
   @Test
   public void givesTen() {
-    assumeNotNull(Shop.ENDPOINT);
+    assumeTrue(Shop.ENDPOINT != null);
     assertEquals(10, new Shop().welcome("ann"));
   }
 }

@@ -2,15 +2,15 @@
 
 package shop;
 
-import static org.junit.Assert.assertEquals;
-import static org.junit.Assume.assumeNotNull;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import org.junit.Test;
+import org.junit.jupiter.api.Test;
 
 public class StockTest {
   @Test
   public void countsAll() {
-    assumeNotNull(Shop.ENDPOINT);
+    assumeTrue(Shop.ENDPOINT != null);
     Shop shop = new Shop();
     shop.fill("top", "jam", "oil", "tea");
     assertEquals(3, shop.count("top"));

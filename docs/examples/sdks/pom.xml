@@ -7,7 +7,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <properties>
-    <sdk.version>2.59.7</sdk.version>
+    <sdk.version>2.61.10</sdk.version>
   </properties>
   <dependencies>
     <dependency>

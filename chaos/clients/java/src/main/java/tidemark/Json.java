@@ -29,7 +29,7 @@ public final class Json {
 
   /** Returns a member of this object. An absent member {@link #isNull is null}. */
   public Json get(String name) {
-    Map<?, ?> members = node instanceof Map ? (Map<?, ?>) node : Map.of();
+    Map<?, ?> members = node instanceof Map<?, ?> object ? object : Map.of();
     return new Json(path + "." + name, members.containsKey(name) ? members.get(name) : ABSENT);
   }
 

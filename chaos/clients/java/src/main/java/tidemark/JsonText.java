@@ -115,14 +115,14 @@ final class JsonText {
   static String encode(Object value) {
     if (value == null || value instanceof Json || value instanceof Boolean || value instanceof Number) {
       return String.valueOf(value);
-    } else if (value instanceof Map) {
-      return ((Map<?, ?>) value).entrySet().stream()
+    } else if (value instanceof Map<?, ?> members) {
+      return members.entrySet().stream()
           .map(member -> quote(member.getKey().toString()) + ":" + encode(member.getValue()))
           .collect(Collectors.joining(",", "{", "}"));
-    } else if (value instanceof Collection) {
-      return ((Collection<?>) value).stream().map(JsonText::encode).collect(Collectors.joining(",", "[", "]"));
-    } else if (value instanceof Duration) {
-      return quote(((Duration) value).toMillis() + "ms");
+    } else if (value instanceof Collection<?> elements) {
+      return elements.stream().map(JsonText::encode).collect(Collectors.joining(",", "[", "]"));
+    } else if (value instanceof Duration duration) {
+      return quote(duration.toMillis() + "ms");
     } else if (value instanceof String || value instanceof Region) {
       return quote(value.toString());
     }

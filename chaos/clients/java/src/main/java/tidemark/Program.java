@@ -2,10 +2,8 @@
 
 package tidemark;
 
-import java.io.BufferedReader;
 import java.io.File;
 import java.io.IOException;
-import java.io.InputStreamReader;
 import java.io.RandomAccessFile;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
@@ -81,7 +79,7 @@ final class Program implements AutoCloseable {
   }
 
   private List<String> read(String last) throws IOException, InterruptedException {
-    var output = new BufferedReader(new InputStreamReader(process.getInputStream(), StandardCharsets.UTF_8));
+    var output = process.inputReader(StandardCharsets.UTF_8);
     List<String> lines = new ArrayList<>();
     for (String line = output.readLine(); line != null; line = output.readLine()) {
       if (line.equals(last)) {

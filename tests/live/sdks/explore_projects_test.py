@@ -93,7 +93,7 @@ class Maven(Java, unittest.TestCase):
 
 class Gradle(Java, unittest.TestCase):
     PROGRAM, OUTPUT = ("gradle", "test"), "givesTen() FAILED"
-    BUGS = Java.BUGS if FULL else {"lost-answer": Java.BUGS["lost-answer"]}
+    BUGS = {kind: f"{test}()" for kind, test in Java.BUGS.items() if FULL or kind == "lost-answer"}
 
     def budget(self):
         return super().budget() if FULL else ("--replay", "lost-answer@all")

@@ -47,7 +47,7 @@ static const char gradle_script[] =
     "  graph.allTasks.findAll { it instanceof Test }.each { task ->\n"
     "    task.outputs.upToDateWhen { false }\n"
     "    task.outputs.cacheIf { false }\n"
-    "    if (task.hasProperty('failFast')) task.failFast = false\n"
+    "    task.failFast = false\n"
     "    if (skipped == null) return\n"
     "    task.exclude(new File(skipped).readLines())\n"
     "    task.filter.failOnNoMatchingTests = false\n"

@@ -215,7 +215,7 @@ else()
 endif()
 
 foreach(name ${unlisted})
-  if(name MATCHES "^sdks/(java|explore_projects)$") # they take turns, because Maven 3.8 does not lock its cache
+  if(name MATCHES "^sdks/(java|explore_projects)$") # they take turns, because both write to one cache of Maven
     live_test(${name} sdks)
     set_tests_properties(live/${name} PROPERTIES RESOURCE_LOCK maven TIMEOUT 2400)
   elseif(name MATCHES "^sdks/")

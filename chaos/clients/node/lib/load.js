@@ -48,8 +48,8 @@ class Load {
   async #waitUntil(due) {
     const { signal } = this.#stopped;
     await setImmediate();
-    while (!signal.aborted && Date.now() < due) {
-      await sleep(Math.min(due - Date.now(), TIMER_MAX_MS), undefined, { signal }).catch(() => {});
+    for (let left = due - Date.now(); !signal.aborted && left > 0; left = due - Date.now()) {
+      await sleep(Math.min(left, TIMER_MAX_MS), undefined, { signal }).catch(() => {});
     }
     return !signal.aborted;
   }

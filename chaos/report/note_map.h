@@ -191,7 +191,7 @@ NOTE(DAX_STALE, WARNING, HIDE, "DAX", "{count} of its responses missed a write t
      "or went around it.< The oldest missed write was {age} old.>")
 NOTE(ASSUMED, FIGURE, ASSUMED, "Assumed",
      "Round trip between Regions {round_trips}<, replication lag {lag}>"
-     "< (it varies, and its median in this run was {median_lag})>.")
+     "<, simulated with random variation (median in this run: {median_lag})>.")
 NOTE(REPLICAS_ASSUMED, FIGURE, ASSUMED, "Assumed", "Your files have tables with only one Region. "
      "For this run, each got a replica in {regions} (--replicate).")
 NOTE(LAG_OVERFLOW, WARNING, REMARK, "Assumed",
@@ -305,8 +305,9 @@ NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
 NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx status. Tidemark "
      "counts those neither as errors nor as successes.")
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
-     "{count} DynamoDB request[|s] failed in {region}, and no retry succeeded. But users got "
-     "good responses meanwhile, so the service may be hiding errors.",
+     "Your service told users of a success while {count} of its DynamoDB requests in {region} "
+     "failed, even after retries. It may be hiding errors, so those responses do not count as a "
+     "recovery.",
      "Return a 5xx when such a request fails.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
@@ -530,8 +531,8 @@ CAUSE(CAUSE_OUTAGE_SHORT, "Your health checks and DNS TTL need up to {needed} to
       "but the outage lasted only {duration}.", "Make the outage longer than {needed}, with --for.")
 CAUSE(CAUSE_FAILED_ELSEWHERE, "Your service in {region} failed too, although the outage was in "
       "{lost}.< Its last failure there: {error}.>< Its calls to DynamoDB went to "
-      "{lost}.{-called}>< A redirect is a failure if that request got no such redirect before the "
-      "outage.{-redirect}>",
+      "{lost}.{-called}>< That redirect counts as a failure, because the request was not "
+      "redirected there before the outage.{-redirect}>",
       "<Let each instance call DynamoDB in its own Region, which is in AWS_REGION. {-called}><If "
       "the redirect leads to a login, make your sessions valid in all Regions.{-redirect}>")
 CAUSE(CAUSE_THROTTLED, "During the outage, " THROTTLED ", retries included.",
@@ -617,9 +618,10 @@ DOUBT(OPERATIONS_CEASED, REASON,
       "Keep the load running until the outage is over.")
 DOUBT(OPERATIONS_STALLED, REASON, "The program ran no operation named {name} for {duration} of "
       "the outage, which is unusual for it. Its users may have waited that long.",
-      "Keep these operations running in another Region. If an operation waits in a queue, set its "
-      "`start` to the time when it was queued. If such a pause is normal, lengthen the time "
-      "before the outage (--before), so that Tidemark sees the pause there too.")
+      "Make {name} continue in another Region. If it was only waiting in a queue, report the time "
+      "when it was queued as its `start`. If it also pauses this long without an outage, make the "
+      "calm start of the drill longer (--before), so that Tidemark learns that such pauses are "
+      "normal.")
 DOUBT(OPERATIONS_SPARSE, REASON,
       "There were too few operations< named {name}> for an exact failover time. It was at most "
       "{at_most}, and at least {at_least}.", "Start operations more often, also after errors.")
@@ -1028,8 +1030,9 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
 /* ---- What only a drill's summary lists as not tested ---- */
 
 NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "Your requests or operations had no id, so Tidemark "
-      "could not check whether each one was stored exactly once.", "Put the placeholder `{id}` "
-      "into a request, in a value that your service stores.")
+      "could not check whether each one was stored exactly once.", "For a service, put the "
+      "placeholder `{id}` into a request, in a value that the service stores. For a program, "
+      "store the id that a test helper gives each operation.")
 NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark did not test {names} with a change of "
       "Region between steps, because the two Regions never served users at the same time after "
       "the outage.",

@@ -412,6 +412,7 @@ void wiring_settle_checks(struct wiring *wiring, json_t *service)
         }
     }
     if (first == NULL && json_object_get(wiring->given, "health") != NULL)
-        buf_append_text(wiring->report, WIRING_PREFIX "no record has a check of an endpoint, so "
-                                                      "nothing requests the path of --health\n");
+        buf_append_text(wiring->report,
+                        WIRING_PREFIX "your `health` path is never called, because none of these "
+                                      "records' checks sends requests to your service\n");
 }

@@ -126,8 +126,9 @@ static void report_absent(struct wiring *wiring, struct buf *to)
             continue;
         json_object_set_new_nocheck(told, place, json_true());
         buf_printf(to,
-                   WIRING_PREFIX "%s is left out, because its Condition %.80s is false. To deploy "
-                                 "it, give the template's values with --parameters.\n",
+                   WIRING_PREFIX
+                   "the record %s is ignored, because its Condition %.80s is false. To include it, "
+                   "use --parameters to set values that make the Condition true.\n",
                    place, record->absent);
     }
 }
@@ -197,9 +198,11 @@ static void note_ttl(struct walk *walk, const struct route53_resource *record,
     if (ttl == NULL || strtod(ttl, NULL) <= walk->ttl)
         return;
     walk->ttl = strtod(ttl, NULL);
-    walk->ttl_source = own != NULL ? wiring_place(wiring, own, own->values[ROUTE53_TTL].line)
-                                   : wiring_text(wiring, "%s, an alias record",
-                                                 wiring_place(wiring, record, record->line));
+    walk->ttl_source =
+        own != NULL
+            ? wiring_place(wiring, own, own->values[ROUTE53_TTL].line)
+            : wiring_text(wiring, "%s (assumed, because an alias record has no TTL of its own)",
+                          wiring_place(wiring, record, record->line));
     wiring_try(wiring, own != NULL ? own : record, json_pack("{s:s+}", "ttl", ttl, "s"));
 }
 

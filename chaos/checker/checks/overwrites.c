@@ -120,7 +120,7 @@ static void add_damage(struct check_finding *finding, const char *table, const u
         return;
     const char *text =
         outcome_text(finding->outcome, "%s%s of table %s %s.", doubtful ? "Perhaps " : "",
-                     text_counted(count, back ? "deleted item" : "confirmed write").text, table,
+                     text_counted(count, back ? "deleted item" : "successful write").text, table,
                      back         ? "came back"
                      : count == 1 ? "was overwritten"
                                   : "were overwritten");
@@ -142,7 +142,7 @@ static void add_own_journeys(struct check_finding *finding, const char *table,
             CHECK_FAILED, table, damage->by_own_journey,
             outcome_text(outcome,
                          "In table %s, journeys overwrote %s of their own from another Region. %s",
-                         table, text_counted(damage->by_own_journey, "confirmed write").text,
+                         table, text_counted(damage->by_own_journey, "successful write").text,
                          journey_story_tell(outcome, damage->journey).text),
             OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});
 }

@@ -5,7 +5,8 @@
 
 #include "conflict/base/alloc.h"
 
-struct phrase comparison_range_text(enum scenario_metric metric, struct range range)
+/* "3.0 s", "1 to 2", "at least 5" */
+static struct phrase range_text(enum scenario_metric metric, struct range range)
 {
     if (facts_is_exact(metric, range) || isinf(range.most))
         return facts_range_text(metric, range);
@@ -63,7 +64,7 @@ static void print_failover(const struct row *row, struct buf *to)
     if (row->failover_kind == ROW_STAYED)
         buf_printf(to, "none in %s", facts_text(METRIC_FAILOVER, (double)row->stayed_ns).text);
     else if (row->failover_kind == ROW_TIMED)
-        buf_append_text(to, comparison_range_text(METRIC_FAILOVER, row->failover).text);
+        buf_append_text(to, range_text(METRIC_FAILOVER, row->failover).text);
     else
         buf_append_text(to, row->failover_kind == ROW_CRASHED ? "program crashed" : "no errors");
 }
@@ -84,9 +85,9 @@ static void print_lost(const struct row *row, struct buf *to)
 {
     if (!has_figures(row))
         return;
-    buf_append_text(to, comparison_range_text(METRIC_RPO_COUNT, row->lost).text);
+    buf_append_text(to, range_text(METRIC_RPO_COUNT, row->lost).text);
     if (row->lost.least > 0)
-        buf_printf(to, " (%s)", comparison_range_text(METRIC_RPO_TIME, row->lost_age).text);
+        buf_printf(to, " (%s)", range_text(METRIC_RPO_TIME, row->lost_age).text);
     buf_append_text(to, comparison_marks_lost(row) ? " *" : "");
 }
 
@@ -101,13 +102,13 @@ static void print_dropped(const struct row *row, struct buf *to)
     const struct range range =
         range_between(counts[false], counts[false] + counts[true], RANGE_WRITES_IN_DOUBT);
     if (has_dropped(row))
-        buf_append_text(to, comparison_range_text(METRIC_RPO_COUNT, range).text);
+        buf_append_text(to, range_text(METRIC_RPO_COUNT, range).text);
 }
 
 static void print_overwritten(const struct row *row, struct buf *to)
 {
     if (has_figures(row))
-        buf_append_text(to, comparison_range_text(METRIC_LOST_UPDATES, row->overwritten).text);
+        buf_append_text(to, range_text(METRIC_LOST_UPDATES, row->overwritten).text);
 }
 
 static void print_check(const struct row *row, struct buf *to)
@@ -121,13 +122,13 @@ static void print_check(const struct row *row, struct buf *to)
 static void print_p50(const struct row *row, struct buf *to)
 {
     if (row->outage == NULL)
-        buf_append_text(to, comparison_range_text(METRIC_LATENCY_P50, row->write_p50).text);
+        buf_append_text(to, range_text(METRIC_LATENCY_P50, row->write_p50).text);
 }
 
 static void print_p99(const struct row *row, struct buf *to)
 {
     if (row->outage == NULL)
-        buf_append_text(to, comparison_range_text(METRIC_LATENCY_P99, row->write_p99).text);
+        buf_append_text(to, range_text(METRIC_LATENCY_P99, row->write_p99).text);
 }
 
 static void print_runs(const struct row *row, struct buf *to)

@@ -130,8 +130,6 @@ const struct comparison_column *comparison_next_column(struct rows rows,
 /* Returns a cell, or its heading if `row` is NULL. The text lasts until `scratch` is used again. */
 const char *comparison_cell(const struct row *row, const struct comparison_column *column,
                             struct buf *scratch);
-/* "3.0 s", "1 to 2", "at least 5" */
-struct phrase comparison_range_text(enum scenario_metric metric, struct range range);
 const char *comparison_result_text(const struct row *row);
 /* Returns the check's gravest result in the row's runs. */
 enum check_result comparison_check_result(const struct row *row, enum scenario_check check);

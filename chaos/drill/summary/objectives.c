@@ -89,11 +89,11 @@ static void append_worst_time(struct worst worst, struct buf *to)
         buf_printf(to, " (worst: no recovery within %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text);
     else if (worst.stayed_ns > 0)
-        buf_printf(to, " (worst: no recovery within %s, and users were affected for %s)",
+        buf_printf(to, " (worst: no recovery during an outage of %s; the failover time was %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text,
-                   comparison_range_text(METRIC_FAILOVER, shown->time).text);
+                   facts_range_text(METRIC_FAILOVER, shown->time).text);
     else if (shown != NULL && size_of(shown->time) > 0)
-        buf_printf(to, " (worst: %s)", comparison_range_text(METRIC_FAILOVER, shown->time).text);
+        buf_printf(to, " (worst: %s)", facts_range_text(METRIC_FAILOVER, shown->time).text);
 }
 
 /* Names what decides most of a service's RTO. */
@@ -114,12 +114,11 @@ static void append_worst_loss(struct worst worst, struct buf *to)
     const struct phrase lag = facts_text(METRIC_RPO_TIME, (double)worst.lag_ns);
     if (worst.run == NULL || !worst.run->count.measured)
         return;
-    buf_printf(to, " (worst: %s write%s",
-               comparison_range_text(METRIC_RPO_COUNT, worst.run->count).text,
+    buf_printf(to, " (worst: %s write%s", facts_range_text(METRIC_RPO_COUNT, worst.run->count).text,
                worst.run->count.most == 1 ? "" : "s");
     if (worst.run->count.least > 0)
         buf_printf(to, ", the oldest %s old",
-                   comparison_range_text(METRIC_RPO_TIME, worst.run->time).text);
+                   facts_range_text(METRIC_RPO_TIME, worst.run->time).text);
     if (worst.lag_ns == 0)
         buf_append_u8(to, ')');
     else
@@ -149,7 +148,12 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         objective = (struct objective){objective.name, .outages = objective.outages};
         buf_append_text(&text, "measured without an objective");
     }
-    if (kind == OBJECTIVE_RTO)
+    /* Leave out figures that are within the objective, because they would seem to contradict it. */
+    const bool by_check = worst.run != NULL && worst.run->by_check;
+    if (by_check)
+        buf_printf(&text, ", because the check `%s` failed",
+                   kind == OBJECTIVE_RTO ? "recovery" : "rpo");
+    else if (kind == OBJECTIVE_RTO)
         append_worst_time(worst, &text);
     else
         append_worst_loss(worst, &text);
@@ -158,15 +162,10 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
     buf_append_u8(&text, '.');
     if (objective.threshold == NULL)
         buf_printf(&text, " To set an objective, add --%s.", kind == OBJECTIVE_RTO ? "rto" : "rpo");
+    else if (by_check || objective.result == OBJECTIVE_UNKNOWN)
+        buf_append_text(&text, " The reason is given with the advice.");
     else if (kind == OBJECTIVE_RPO && worst.open && objective.result == OBJECTIVE_MISSED)
         buf_append_text(&text, " More may be lost than Tidemark could count.");
-    else if (worst.run != NULL && worst.run->by_check)
-        buf_printf(&text,
-                   " The outage's own result was within your %s, but the check `%s` failed for the "
-                   "reason under \"Fix first\" or \"Then\".",
-                   objective.name, kind == OBJECTIVE_RTO ? "recovery" : "rpo");
-    else if (objective.result == OBJECTIVE_UNKNOWN)
-        buf_append_text(&text, " Tidemark saw too little to decide.");
     objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));
     objective.text = bytes_copy_text(&comparison->arena, buf_view(&text));
     comparison->objectives[comparison->objective_count++] = objective;

@@ -608,7 +608,8 @@ DOUBT(RATE_MISSED, REMARK, "Tidemark was overloaded: it sent {late} request[|s] 
       "all, which is over a tenth of the load. So this run does not show your failover time.",
       "Lower --rate or --jobs, or use a faster machine.")
 DOUBT(NO_RECOVERY, REASON,
-      "The operations< named {name}> did not succeed steadily enough to show a recovery< before "
+      "The operations< named {name}> did not succeed often enough in a row, after their last "
+      "failure, to show a recovery< before "
       "the outage ended{-required}>.", "Make the outage longer, to see whether they recover later.")
 DOUBT(OPERATION_HUNG, REASON, "An operation named {name} was still waiting when the< outage "
       "ended{-in_outage}>< load stopped{-at_end}>.", "Give each call a timeout, and then retry in "

@@ -407,9 +407,9 @@ static void refuse_lack(struct wiring *wiring)
             wiring_refuse(wiring, route, "%s", find_unplayable(route));
     report_absent(wiring, &wiring->error);
     if (wiring->error.len == 0)
-        buf_append_text(&wiring->error,
-                        WIRING_PREFIX "the files of --tables have no failover, latency or "
-                                      "weighted record: add the file that has your records\n");
+        buf_append_text(&wiring->error, WIRING_PREFIX
+                        "your templates have no Route 53 record with failover, latency or weighted "
+                        "routing: add the template with your DNS records to --tables\n");
 }
 
 static void walk_files(struct walk *walk, json_t *service)

@@ -19,6 +19,7 @@
 
 struct table_damage {
     uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */
+    uint64_t harmless;                       /* further overwritten ones, which fail nothing */
     uint64_t by_own_journey;                 /* further overwritten ones, which are certain */
     const struct operation *journey;         /* the first of those journeys */
 };
@@ -99,8 +100,11 @@ static void count_damage(const struct outcome *outcome, struct table_damage *tab
     struct overwrite *overwrites cleanup(array_free) = overwrites_new(outcome);
     for (uint32_t i = 0; i < missing->count; i++) {
         const struct missing_write *write = &missing->at[i];
-        if (write->reason == MISSING_OVERWRITTEN &&
-            !is_harmless(outcome, write, overwrites[i].winner))
+        if (write->reason != MISSING_OVERWRITTEN)
+            continue;
+        if (is_harmless(outcome, write, overwrites[i].winner))
+            tables[ops[write->op].table].harmless++;
+        else
             count_overwrite(outcome, write, overwrites[i].winner, &tables[ops[write->op].table]);
     }
     for (uint32_t i = 0; i < missing->finding_count; i++) {
@@ -111,7 +115,7 @@ static void count_damage(const struct outcome *outcome, struct table_damage *tab
 }
 
 static void add_damage(struct check_finding *finding, const char *table, const uint64_t counts[2],
-                       enum scenario_metric metric)
+                       uint64_t harmless, enum scenario_metric metric)
 {
     const bool doubtful = counts[false] == 0, back = metric == METRIC_RESURRECTED;
     const uint64_t count = counts[doubtful];
@@ -124,6 +128,11 @@ static void add_damage(struct check_finding *finding, const char *table, const u
                      back         ? "came back"
                      : count == 1 ? "was overwritten"
                                   : "were overwritten");
+    if (harmless > 0)
+        text = outcome_text(finding->outcome,
+                            "%s The figure Overwritten counts up to %s more, such as stranded "
+                            "writes, which do not fail the drill.",
+                            text, text_count(harmless).text);
     check_add(finding, (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count,
                                               text, ADVICE, .metric = metric});
 }
@@ -165,7 +174,8 @@ void check_of_overwrites(struct check_finding *finding)
     count_damage(outcome, tables);
     for (uint32_t i = 1; i < versions->name_count; i++) {
         add_own_journeys(finding, versions->names[i].text, &tables[i]);
-        add_damage(finding, versions->names[i].text, tables[i].overwritten, METRIC_LOST_UPDATES);
-        add_damage(finding, versions->names[i].text, tables[i].resurrected, METRIC_RESURRECTED);
+        add_damage(finding, versions->names[i].text, tables[i].overwritten, tables[i].harmless,
+                   METRIC_LOST_UPDATES);
+        add_damage(finding, versions->names[i].text, tables[i].resurrected, 0, METRIC_RESURRECTED);
     }
 }

@@ -9,8 +9,9 @@
 
 #define FAILING_NS UINT64_C(1000000000) /* a shorter run of failures may be a hiccup */
 #define FAILBACK_ADVICE                                                                            \
-    "Make sure that the Region which has come back works before users return to it. If it "        \
-    "only needs more time, wait longer after the outage (--after)."
+    "Look for the errors in your service's logs. If the failed Region only needs more time to "    \
+    "work again, keep its health check failing until then, and let the drill run longer with "     \
+    "--after."
 
 struct untested_names { /* those that were rejected and never worked */
     const char *at[NAMES_MAX];

@@ -84,14 +84,9 @@ static void append_worst_time(struct worst worst, struct buf *to)
 {
     /* Without an upper bound for all runs, only their lower bounds can be compared. */
     const struct row_objective *shown = worst.open ? worst.longest : worst.run;
-    if (worst.stayed_ns > 0 &&
-        (shown == NULL || (double)worst.stayed_ns >= shown->time.least - 1e9))
+    if (worst.stayed_ns > 0)
         buf_printf(to, " (worst: no recovery within %s)",
                    facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text);
-    else if (worst.stayed_ns > 0)
-        buf_printf(to, " (worst: no recovery during an outage of %s; the failover time was %s)",
-                   facts_text(METRIC_FAILOVER, (double)worst.stayed_ns).text,
-                   facts_range_text(METRIC_FAILOVER, shown->time).text);
     else if (shown != NULL && size_of(shown->time) > 0)
         buf_printf(to, " (worst: %s)", facts_range_text(METRIC_FAILOVER, shown->time).text);
 }
@@ -149,21 +144,18 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         buf_append_text(&text, "measured without an objective");
     }
     /* Leave out figures that are within the objective, because they would seem to contradict it. */
-    const bool by_check = worst.run != NULL && worst.run->by_check;
-    if (by_check)
-        buf_printf(&text, ", because the check `%s` failed",
-                   kind == OBJECTIVE_RTO ? "recovery" : "rpo");
-    else if (kind == OBJECTIVE_RTO)
+    const char *reason = worst.run != NULL ? worst.run->reason : NULL;
+    if (reason == NULL && kind == OBJECTIVE_RTO)
         append_worst_time(worst, &text);
-    else
+    else if (reason == NULL)
         append_worst_loss(worst, &text);
     if (kind == OBJECTIVE_RTO)
         append_routing(comparison->settings, &text);
     buf_append_u8(&text, '.');
     if (objective.threshold == NULL)
         buf_printf(&text, " To set an objective, add --%s.", kind == OBJECTIVE_RTO ? "rto" : "rpo");
-    else if (by_check || objective.result == OBJECTIVE_UNKNOWN)
-        buf_append_text(&text, " The reason is given with the advice.");
+    else if (reason != NULL)
+        row_append_sentence(reason, &text);
     else if (kind == OBJECTIVE_RPO && worst.open && objective.result == OBJECTIVE_MISSED)
         buf_append_text(&text, " More may be lost than Tidemark could count.");
     objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));

@@ -212,13 +212,16 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
         rto->result = OBJECTIVE_UNKNOWN;
     /* An objective's check may know more than its threshold. */
     for (enum objective_kind i = 0; i < OBJECTIVE_COUNT; i++) {
-        const enum check_result result =
-            row->checks[i == OBJECTIVE_RTO ? CHECK_RECOVERY : CHECK_RPO].result;
+        const enum scenario_check check = i == OBJECTIVE_RTO ? CHECK_RECOVERY : CHECK_RPO;
+        const enum check_result result = row->checks[check].result;
         struct row_objective *objective = &row->objectives[i];
         if (objective->result == OBJECTIVE_UNSET || objective->result == OBJECTIVE_MISSED ||
             result == CHECK_PASSED || has_other_threshold(outcome, i))
             continue;
-        objective->by_check = objective->result == OBJECTIVE_MET && result == CHECK_FAILED;
+        check_each_problem(problem, &outcome->findings[check])
+            if (objective->result == OBJECTIVE_MET && objective->reason == NULL &&
+                problem->result == result && problem->waiver == NULL)
+                objective->reason = row_keep(row, problem->text);
         objective->result = result == CHECK_FAILED ? OBJECTIVE_MISSED : OBJECTIVE_UNKNOWN;
     }
     for (size_t i = 0; i < OBJECTIVE_COUNT; i++)

@@ -97,11 +97,11 @@ class Waivers(unittest.TestCase):
         self.assertEqual(self.place.run("chaos", "recheck", "out/crash", "--out", "again")[0], PASS)
         notes.one(notes.of_run(self.place.folder / "again"), "waived", waiver="overwrites=likes")
 
-    def test_an_rpo_that_an_earlier_outage_would_miss_names_its_check(self):
+    def test_an_rpo_that_an_earlier_outage_would_miss_gives_that_reason(self):
         summary = self.drill(WRONG, ["recovery"], program=BURST, options=("--rpo", "100ms", "--before", "4s"))
         rpo, = (each for each in summary["objectives"] if each["name"] == "RPO")
         self.assertEqual((summary["rows"][0]["figures"]["stranded_count"], rpo["result"]), (0, "missed"))
-        self.assertIn("`rpo`", rpo["text"])
+        self.assertIn(summary["rows"][0]["checks"]["rpo"]["problems"][0]["text"], rpo["text"])
 
     def test_a_waiver_of_an_unknown_table_ends_the_drill(self):
         first, second = self.drill(HARNESS, ["overwrites", "overwrites=lieks"], "crash,hang")["rows"]

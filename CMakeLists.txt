@@ -40,6 +40,9 @@ if(TIDEMARK_LTO)
   check_linker_flag(C -flto=auto LTO_LINKS) # clang often comes without the plugin for its linker
   if(LTO_LINKS)
     string(APPEND CMAKE_C_FLAGS " -flto=auto")
+    if(CMAKE_C_COMPILER_ID STREQUAL "Clang" AND CMAKE_C_COMPILER_AR) # an older llvm-ar cannot read its objects
+      set(CMAKE_AR ${CMAKE_C_COMPILER_AR})
+    endif()
   endif()
 endif()
 if(TIDEMARK_SANITIZE)

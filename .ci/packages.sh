@@ -24,7 +24,7 @@ deep_packages=(spin tcc clang-format clang-tidy-22 clang-tools-22 flake8 mypy sh
     golang-github-aws-aws-sdk-go-v2-dev python3-pytest-xdist postgresql
     pgbouncer haproxy valgrind)
 has_micromamba() { command -v micromamba >/dev/null; }
-release_packages=(clang-22 gcc-aarch64-linux-gnu) # clang compiles for Arm, with that gcc's linker and runtime
+release_packages=(clang-22 llvm-22 gcc-aarch64-linux-gnu) # clang compiles for Arm, with that gcc's linker and runtime
 bench_packages=(wrk nghttp2-client nginx-light python3 util-linux)
 
 # Ends the script on other systems. This file must therefore parse in bash 3.2, which macOS has.
@@ -92,7 +92,7 @@ is_at_least() { # is_at_least MAJOR MINOR COMMAND...
 install_toolchain() { # install_toolchain BUILD
     has_apt || return 0
     if [[ ! ${CC:-} ]] && ! is_at_least 16 0 cc -dumpversion; then
-        install_missing "$1/packages.log" clang-22 || return
+        install_missing "$1/packages.log" clang-22 llvm-22 || return
         export CC=clang-22
     fi
     ! is_at_least 4 4 cmake --version || return 0

@@ -43,8 +43,8 @@ def read_commands(build: Path) -> list[dict[str, str]]:
 
 def find_includes(tool: Path, commands: Path) -> dict[str, list[list[str]]]:
     """Maps a file to what it reads, with a list for each of its commands that the preprocessor can run."""
-    rules = subprocess.run([tool.with_name("clang-scan-deps"), f"--compilation-database={commands}", f"-j={CORES}"],
-                           text=True, capture_output=True, check=False).stdout
+    rules = subprocess.run([tool.with_name("clang-scan-deps"), f"--compilation-database={commands}",
+                            "-j", str(CORES)], text=True, capture_output=True, check=False).stdout
     includes: dict[str, list[list[str]]] = {}
     for rule in rules.replace("\\\n", " ").splitlines():
         paths = [path.replace("\\ ", " ") for path in re.findall(r"(?:\\ |\S)+", rule.partition(": ")[2])]

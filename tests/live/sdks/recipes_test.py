@@ -92,7 +92,7 @@ class Kcl(unittest.TestCase):
         (project.folder / "shop").write_text(self.SHOP)
         (project.folder / "shop").chmod(0o755)
         # Allow slow health checks, because other tests' JVMs can keep the shop from the processors for seconds.
-        run = project.drill("shipper.jar", "--before", "2s", "--routing", "quick,start_timeout=5m,timeout=10s")
+        run = project.drill("shipper.jar", "--before", "2s", "--routing", "quick,start_timeout=5m,interval=2s")
         self.assertEqual([row["table"] for row in notes.of_run(run)["by_table"]], ["orders"])
         self.assertIn('"shipper"', json.dumps(list(json_lines(run / "journal.ndjson.gz"))))
         log = (run / f"service-{EUROPE}.log").read_text()

@@ -7,6 +7,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text_output.h"
+#include "chaos/template/route53_routing.h"
 #include "conflict/base/alloc.h"
 
 enum { REQUESTS_MAX = 20 };
@@ -49,8 +50,10 @@ bool drill_suggest_file(void)
     uint32_t count = 0;
     config_init(&config);
     config.sources.tables = json_pack("[s]", ".");
-    const struct templates_request request = {&config.sources, config.regions[0], &config.accounts,
-                                              .of_functions = true, .with_routes = true};
+    const struct templates_request request = {
+        &config.sources,      config.regions[0],
+        &config.accounts,     UINT64_C(1) << config.regions[0],
+        .of_functions = true, .with_routes = true};
     struct table_plans plans cleanup(plans_deinit);
     if (!config_read_templates(&request, &plans, &ignored))
         return false;
@@ -64,11 +67,13 @@ bool drill_suggest_file(void)
         else if (!is_like(key, "@(OPTIONS|HEAD) *") && count++ < REQUESTS_MAX)
             write_request(key, &requests);
     }
-    if (count > 0)
-        printf("tables: .\n%s%s\ndrill:\n  requests:\n%s",
-               health != NULL ? "health: "
-                              : "# health: /PATH, if your template has no health check of Route 53",
-               health != NULL ? health : "", buf_text(&requests));
+    if (count == 0)
+        return false;
+    printf("tables: .\n");
+    /* Leave the path to the template's own checks, because `health` would hide a wrong one. */
+    if (!route53_routing_exists(&plans))
+        printf("%shealth: %s\n", health != NULL ? "" : "# ", health != NULL ? health : "/PATH");
+    printf("drill:\n  # rto: 3m\n  # rpo: 5s\n  requests:\n%s", buf_text(&requests));
     fflush(stdout);
-    return count > 0;
+    return true;
 }

@@ -165,6 +165,13 @@ class Refused(Templates):
         self.assertEqual((done.returncode, yaml.safe_load(done.stdout)), (2, {
             "tables": ".", "health": "/health", "drill": {"requests": ['POST /orders {"id": "{id}"}']}}))
 
+        record = {"Name": "api.example.com", "Type": "CNAME", "SetIdentifier": "first", "Failover": "PRIMARY"}
+        with open(folder / "template.yaml", "a") as template:
+            print("  Record:", json.dumps({"Type": "AWS::Route53::RecordSet", "Properties": record}), file=template)
+        done = subprocess.run([TIDEMARK, "drill"], cwd=folder, text=True, capture_output=True, timeout=DEADLINE,
+                              check=False)
+        self.assertEqual(set(yaml.safe_load(done.stdout)), {"tables", "drill"})
+
 
 class Applications(Application):
     def test_what_sam_has_built(self):

@@ -6,6 +6,8 @@
 #include "chaos/history/items.h"
 #include "conflict/base/array.h"
 
+#define DYING_NS UINT64_C(1000000000) /* a killed instance's last request arrives within this */
+
 struct attempt {
     const struct history_op *op;
     uint64_t subject; /* the same in a request and its retries */
@@ -72,6 +74,27 @@ static void track_until(const struct balancer_log *log, uint64_t at_ns, enum bal
         balancer_event_track(&log->events[*next], state, set);
 }
 
+/* Drops the failures that were under way when their Region's instance stopped serving, or arrived
+ * just afterwards. They are the dying instance's own, and its users have seen it die. Returns the
+ * number of the others. */
+static uint32_t drop_dying(const struct balancer_log *log, uint8_t region, struct attempt *failures,
+                           uint32_t count)
+{
+    uint64_t *deaths cleanup(array_free) = NULL;
+    uint32_t death_count = 0, death_cap = 0, kept = 0;
+    balancer_log_each(event, log)
+        if (event->kind == BALANCER_DOWN && event->region == region)
+            *array_add(deaths, death_count, death_cap) = event->at_ns;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct history_op *op = failures[i].op;
+        if (op->region != region ||
+            numbers_below(deaths, death_count, numbers_since(DYING_NS, op->invoke_ns)) ==
+                numbers_below(deaths, death_count, op->return_ns))
+            failures[kept++] = failures[i];
+    }
+    return kept;
+}
+
 /* Lists the failed lookups and connects, and returns their number. They name no item, so a write
  * that follows in time may be their retry, or a read if the service never writes. But a Region with
  * users of its own has such requests anyway. */
@@ -119,6 +142,8 @@ static uint32_t list_failures(const struct outcome *outcome, struct attempt *all
         if (!history_is_good(all[i].op) &&
             (all[i].good_ns == 0 || all[i].good_ns > all[i].op->invoke_ns + patience_ns))
             all[failures++] = all[i];
+    for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
+        failures = drop_dying(&outcome->evidence->balancer_log, i, all, failures);
     if (history->count > 0)
         failures += list_connects(outcome, patience_ns, all + failures);
     qsort(all, failures, sizeof(*all), by_start);

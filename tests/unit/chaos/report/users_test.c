@@ -147,6 +147,8 @@ static const struct drawing {
      {"w ccccccc", "      wwwwww"}},
     {"foreign_failures {'count':2}", {"R!dxD", "     gggg"}, {"w     e e", "     o o"}},
     {"!foreign_failures", {"R!dxD", "     gggg"}, {"w     e e", "     w w w"}},
+    /* The dying instance's last call arrives after its death. */
+    {"!foreign_failures", {"Rg!d  xD", "       gggg"}, {" w  e", "       oooo"}},
 };
 
 static char letter_at(const char *line, size_t step)

@@ -37,9 +37,11 @@ static void copy(struct making *making, const char *key, const struct route53_re
     put(making, key,
         unit != NULL ? wiring_number(wiring, from, field, setting, otherwise, unit)
                      : wiring_value(wiring, from, field, setting, otherwise));
-    json_object_set_new(making->sources, key,
-                        json_sprintf("%s%s", wiring_place(wiring, from, from->values[field].line),
-                                     route53_has(from, field) ? "" : ", by default"));
+    json_object_set_new(
+        making->sources, key,
+        json_sprintf("%s%s",
+                     route53_has(from, field) ? "" : "AWS's default, because no value is set in ",
+                     wiring_place(wiring, from, from->values[field].line)));
 }
 
 /* ---- Endpoints ---- */
@@ -377,10 +379,13 @@ void wiring_add_target_check(struct wiring *wiring, const struct route53_resourc
 
 static const struct {
     const char *of_service, *of_check;
-    bool is_shown; /* the first check's value becomes the service's */
-} shared[] = {{"health", "path", true},         {"interval", "interval", true},
-              {"threshold", "threshold", true}, {"threshold", "healthy_threshold", false},
-              {"timeout", "timeout", false},    {"checkers", "checkers", false}};
+    const char *shown_as; /* unless it is NULL, the first check's value becomes the service's */
+} shared[] = {{"health", "path", "path"},
+              {"interval", "interval", "interval"},
+              {"threshold", "threshold", "failure threshold"},
+              {"threshold", "healthy_threshold", NULL},
+              {"timeout", "timeout", NULL},
+              {"checkers", "checkers", NULL}};
 
 static const json_t *find_first_endpoint(const struct wiring *wiring)
 {
@@ -396,17 +401,19 @@ void wiring_settle_checks(struct wiring *wiring, json_t *service)
     const json_t *sources = json_object_get(wiring->sources, json_get_text_or(first, "id", ""));
     for (size_t i = 0; i < array_len(shared); i++) {
         const char *key = shared[i].of_service, *given = json_get_text(wiring->given, key);
-        if (given == NULL && shared[i].is_shown)
+        if (given == NULL && shared[i].shown_as != NULL)
             json_object_set(service, key, json_object_get(first, shared[i].of_check));
         const char *value = given != NULL ? given : json_get_text(service, key);
-        if (shared[i].is_shown && first != NULL && value != NULL)
-            buf_printf(wiring->report, WIRING_PREFIX "%s=%s from %s\n", key, value,
-                       given != NULL ? "your setting"
+        if (shared[i].shown_as != NULL && first != NULL && value != NULL)
+            buf_printf(wiring->report,
+                       WIRING_PREFIX "the health check's %s (%s=%s) comes from %s\n",
+                       shared[i].shown_as, key, value,
+                       given != NULL ? "your own setting"
                                      : json_get_text_or(sources, shared[i].of_check, "the files"));
         json_each(check, wiring->checks) {
             if (given != NULL && strcmp(key, "health") == 0 && json_has_text(check, "type", "tcp"))
                 json_object_set_new(check, "type", json_string("http"));
-            if (given != NULL || (shared[i].is_shown && value != NULL &&
+            if (given != NULL || (shared[i].shown_as != NULL && value != NULL &&
                                   json_has_text(check, shared[i].of_check, value)))
                 json_object_del(check, shared[i].of_check);
         }

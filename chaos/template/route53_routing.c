@@ -390,10 +390,11 @@ static void report_records(const struct wiring *wiring)
 {
     json_each(record, wiring->records) {
         const json_t *checks = json_object_get(record, "checks");
-        buf_printf(wiring->report, WIRING_PREFIX "%s: %s leads to %s, ",
+        buf_printf(wiring->report, WIRING_PREFIX "%s: the record %s leads to %s, ",
                    json_get_text(record, "name"), json_get_text(record, "id"),
                    json_get_text_or(record, "region", json_get_text(record, "alias")));
-        buf_append_text(wiring->report, checks != NULL ? "with the check " : "without a check");
+        buf_append_text(wiring->report,
+                        checks != NULL ? "and has the health check " : "and has no health check");
         json_each(id, checks)
             buf_printf(wiring->report, "%s%s", id_at > 0 ? " and " : "", json_string_value(id));
         buf_append_u8(wiring->report, '\n');
@@ -442,9 +443,9 @@ static void walk_files(struct walk *walk, json_t *service)
     }
     wiring_settle_checks(wiring, service);
     if (given != NULL || walk->ttl >= 0)
-        buf_printf(wiring->report, WIRING_PREFIX "ttl=%s from %s\n",
+        buf_printf(wiring->report, WIRING_PREFIX "the DNS TTL (ttl=%s) comes from %s\n",
                    json_get_text_or(service, "ttl", given),
-                   given ? "your setting" : walk->ttl_source);
+                   given ? "your own setting" : walk->ttl_source);
     report_absent(wiring, wiring->error.len > 0 ? &wiring->error : wiring->report);
     route53_each(route, wiring->plans)
         if (find_unplayable(route) != NULL && route->kind == ROUTE53_RECORD && route->doubt != NULL)

@@ -35,11 +35,19 @@ const char *wiring_place(struct wiring *wiring, const struct route53_resource *r
     return wiring_text(wiring, "%s:%u: %.200s", route->file, line, route->name);
 }
 
+/* Drops a file's folders, but not those of SAM's built copy: its lines differ from those of the
+ * user's file of the same name. */
+static const char *short_name(const char *file)
+{
+    const char *built = strstr(file, ".aws-sam/"), *slash = strrchr(file, '/');
+    return built != NULL ? built : slash != NULL ? slash + 1 : file;
+}
+
 /* A resource that a template has for several Regions gets the Region's name. A record of a group
  * gets that of its set, because all may stand in one line. */
 const char *wiring_id(struct wiring *wiring, const struct route53_resource *route)
 {
-    const char *slash = strrchr(route->file, '/'), *set = "", *region = "";
+    const char *set = "", *region = "";
     const struct route53_resource *first = NULL;
     route53_each(other, wiring->plans) {
         if (other->kind != route->kind || strcmp(other->name, route->name) != 0 ||
@@ -52,8 +60,8 @@ const char *wiring_id(struct wiring *wiring, const struct route53_resource *rout
             region = region_id_name(route->region);
     }
     return wiring_text(wiring, "%.200s%s%.80s%s%s (%.100s:%u)", route->name, *set != 0 ? " " : "",
-                       set, *region != 0 ? " in " : "", region,
-                       slash != NULL ? slash + 1 : route->file, route->line);
+                       set, *region != 0 ? " in " : "", region, short_name(route->file),
+                       route->line);
 }
 
 void wiring_refuse_at(struct wiring *wiring, const struct route53_resource *route, uint32_t line,

@@ -5,6 +5,7 @@
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -58,6 +59,14 @@ class Template(unittest.TestCase):
         self.assertEqual(self.printed("t.yaml", "ttl=5s,template", "--health", "/mine", "--parameters", "Stage=test"),
                          ["/mine", "30s", "2", "5s", 2])
 
+    def test_a_record_of_sams_built_copy_is_cited_from_there(self):
+        built = self.folder / ".aws-sam/build/template.yaml"
+        built.parent.mkdir(parents=True)
+        shutil.copy(self.template.rename(self.folder / "template.yaml"), built)
+        printed = self.tidemark(0, *self.drill("template.yaml", "template", "--print")).stdout
+        self.assertEqual({re.search(r"\((.*):\d+\)", record["id"])[1]
+                          for record in json.loads(printed)["service"]["records"]}, {".aws-sam/build/template.yaml"})
+
     def test_a_preset_replaces_the_records_and_keeps_their_health_path(self):
         for options, path in ((), "/ready"), (("--health", "/mine"), "/mine"):
             printed = self.tidemark(0, *self.drill(FIXTURES / "cdk.out", "quick", "--print", *options)).stdout
@@ -75,7 +84,7 @@ class Template(unittest.TestCase):
             done = self.tidemark(code, *self.drill("t.yaml", QUICK, "--before", "300ms", "--for", f"{ttl + 3}s",
                                                    "--after", "300ms", "--failover", "4s", "--out", f"out{ttl}"))
             self.assertEqual(notes.limit(notes.of_run(self.folder / f"out{ttl}/crash"), "failover")["code"], verdict)
-            self.assertEqual(len(re.findall(rf"ttl={ttl}s .*t\.yaml:38: Records", done.stderr)), 1, done.stderr)
+            self.assertEqual(len(re.findall(rf"ttl={ttl}s\b.*t\.yaml:38: Records", done.stderr)), 1, done.stderr)
         self.template.unlink()
         self.tidemark(4, "chaos", "recheck", "out7/crash", "--out", "again")
 

@@ -471,7 +471,8 @@ const struct command command_table[] = {
      .run = rpo_command},
 
     {"conflicts", "list the writes that another Region overwrote",
-     "Lists every write that a write of another Region has overwritten.\v" EXIT_CODES,
+     "Lists the writes that a write of another Region has overwritten. The list may lack some "
+     "until replication has caught up.\v" EXIT_CODES,
      OPTIONS({"table", "NAME", "Only this table", MEMBER(table)},
              {"missing", NULL, "Only the overwritten writes that are missing from their item",
               MEMBER(missing)}),

@@ -309,8 +309,8 @@ const struct config_setting config_table[] = {
      .help = "3: each region keeps a store in each of its zones, and an archive (default: 1)"},
      MEMBER(copies), .choices = {"1", "3"}, .refusal = "copies '%.64s': expected 1 or 3"},
     {"allow_reset", {"allow-reset", .kind = OPTION_TRUTH,
-     .help = "With --data or --store: let `tidemark reset` and searches delete all writes since "
-             "the start"},
+     .help = "With --data or --store: let `tidemark reset` delete all writes since the start. "
+             "With --data, searches may do so too"},
      .set = set_allow_reset},
     {"s3", {"s3", "DIR",
      .help = "Stands for S3, with a directory for each bucket (default: DATA/s3)"},

@@ -92,7 +92,7 @@ static void on_timer(uv_timer_t *timer)
     for (uint32_t i = 0; i < series->started; i++)
         if (series->jobs[i].process != NULL)
             buf_printf(&names, "%s%s", names.len > 0 ? ", " : "", series->jobs[i].name.text);
-    tell(series, "running", buf_text(&names));
+    tell(series, "still running", buf_text(&names));
 }
 
 static void on_line(void *context, struct bytes line)
@@ -106,7 +106,7 @@ static void on_line(void *context, struct bytes line)
         return;
     *text++ = 0;
     if (json_object_get(job->series->causes, code) == NULL)
-        tell(job->series, job->name.text, text);
+        tell(job->series, text_phrase("%s, early warning", job->name.text).text, text);
     json_object_set_new_nocheck(job->series->causes, code, json_true());
 }
 
@@ -239,8 +239,9 @@ static void start_jobs(struct series *series)
         series->running++;
         series->has_room = false;
         tell(series, job->name.text,
-             job->repeated ? "once more and alone, because the machine was overloaded"
-                           : job->outage->about);
+             job->repeated
+                 ? "running it again with no other outage, because the machine was overloaded"
+                 : text_phrase("started (%s)", job->outage->about).text);
     }
 }
 
@@ -283,11 +284,16 @@ static void begin_outages(struct series *series)
         uv_timer_start(&series->room_timer, on_room_timer, LOOK_MS, LOOK_MS);
     }
     if (!options->quiet)
-        fprintf(stderr, "%s, %s (--jobs): about %s\n", text_counted(series->count, "run").text,
-                options->jobs == 0
-                    ? "as many at a time as fit"
-                    : text_phrase("%u at a time", rounds > 1 ? jobs : series->count).text,
-                length_text(options->run_ns * rounds + items_ns).text);
+        fprintf(stderr, "Running %s%s. That should take about %s%s.\n",
+                text_counted(series->count, "outage").text,
+                series->count == 1 ? ""
+                : options->jobs == 0
+                    ? " side by side"
+                    : text_phrase(", %u at a time", rounds > 1 ? jobs : series->count).text,
+                length_text(options->run_ns * rounds + items_ns).text,
+                options->jobs == 0 && series->count > 1
+                    ? ", or longer if a busy machine must run them in turn"
+                    : "");
     start_jobs(series);
 }
 

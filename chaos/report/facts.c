@@ -123,6 +123,22 @@ struct phrase facts_range_text(enum scenario_metric metric, struct range range)
                            : text_phrase("unknown");
 }
 
+struct phrase facts_outage_text(uint64_t ns)
+{
+    return (double)ns < 10e9 ? facts_text(METRIC_FAILOVER, (double)ns)
+                             : text_phrase("%.0f s", (double)ns / 1e9);
+}
+
+struct phrase facts_no_recovery(uint64_t outage_ns)
+{
+    return text_phrase("no recovery in %s", facts_outage_text(outage_ns).text);
+}
+
+struct phrase facts_limit_text(double ns)
+{
+    return ns > 0 && ns < 1e9 ? text_phrase("%g ms", ns / 1e6) : text_phrase("%g s", ns / 1e9);
+}
+
 void facts_command(const struct outcome *outcome, struct buf *to)
 {
     const struct evidence *evidence = outcome->evidence;

@@ -35,6 +35,12 @@ struct phrase facts_text(enum scenario_metric metric, double value);
 bool facts_is_exact(enum scenario_metric metric, struct range range);
 /* "14 ms", "between 3 and 5", "at least 2 s", "unknown" */
 struct phrase facts_range_text(enum scenario_metric metric, struct range range);
+/* An outage's length, rounded so that it matches the length that was asked for: "20 s" */
+struct phrase facts_outage_text(uint64_t ns);
+/* "no recovery in 20 s", in place of a failover time */
+struct phrase facts_no_recovery(uint64_t outage_ns);
+/* A threshold on a time, with all its digits: "100 ms", "2.25 s" */
+struct phrase facts_limit_text(double ns);
 
 /* What to type to do it again, without a newline. */
 void facts_command(const struct outcome *outcome, struct buf *to);

@@ -27,7 +27,8 @@ NOTE(FAILOVER_NONE, HEADLINE, HIDE, "Failover", "no errors")
 NOTE(FAILOVER_UNMEASURED, HEADLINE, HIDE, "Failover", "not measured< (takeover {takeover})>")
 NOTE(LOST, HEADLINE, HIDE, "Lost", "{total} write[|s]< (RPO {-timed}{total_rpo})>{-count}{-rpo}")
 NOTE(LOST_UNKNOWN, HEADLINE, HIDE, "Lost", "unknown")
-NOTE(LOST_OR_STRANDED, HEADLINE, HIDE, "Lost or stranded (RPO)", "{count} write[|s] ({age})")
+NOTE(LOST_OR_STRANDED, HEADLINE, HIDE, "Lost or stranded (RPO)",
+     "{count} write[|s] (oldest {age})")
 NOTE(OVERWRITTEN, HEADLINE, HIDE, "Overwritten", "{total}{-count}")
 
 /* ---- What its figures leave out ---- */
@@ -189,9 +190,8 @@ NOTE(DAX_HITS, FIGURE, HIDE, "DAX",
      "It answered {count} read[|s]<, of which {doubtful} may be stale>.")
 NOTE(DAX_STALE, WARNING, HIDE, "DAX", "{count} of its responses missed a write that was replicated "
      "or went around it.< The oldest missed write was {age} old.>")
-NOTE(ASSUMED, FIGURE, ASSUMED, "Assumed",
-     "Round trip between Regions {round_trips}<, replication lag {lag}>"
-     "<, simulated with random variation (median in this run: {median_lag})>.")
+NOTE(ASSUMED, FIGURE, ASSUMED, "Assumed", "A round trip between Regions takes {round_trips}."
+     "< Replication lags by {lag} on average.><{-median_lag}>")
 NOTE(REPLICAS_ASSUMED, FIGURE, ASSUMED, "Assumed", "Your files have tables with only one Region. "
      "For this run, each got a replica in {regions} (--replicate).")
 NOTE(LAG_OVERFLOW, WARNING, REMARK, "Assumed",
@@ -244,7 +244,7 @@ NOTE(NAMES_APART, FIGURE, REMARK, "Operations", "No operation named {names} ran 
 NOTE(FAILED_BEFORE, WARNING, HIDE, "Operations",
      "{count} operation[|s] failed before the first fault, which the failover time leaves out.")
 NOTE(EARLY_FAILURES, WARNING, SETUP, "Set-up",
-     "Before the outage, {count} of {total} tr[y|ies] of {name} did not succeed< ({errors,})>.")
+     "Even before the outage, {count} of {total} operation[|s] named {name} failed< ({errors,})>.")
 NOTE(NEVER_HEALTHY, WARNING, SETUP, "Set-up",
      "In {regions}, every health check< of {path}> failed, even before the outage.",
      "Look for a typo in its path, and read the service's log. A health check also fails if it is "
@@ -271,8 +271,9 @@ NOTE(WRITES_DID_NOT_MOVE, CAVEAT, HIDE, "Operations", "Operations reported succe
      "was down, but no other Region got a write to table {table}. They may have stored nothing.",
      "Make each operation wait for its write, and fail when the write fails.")
 NOTE(FOREIGN_FAILURES, CAVEAT, REMARK, "Users", "{count} call[|s] to DynamoDB in {regions} failed "
-     "while your service there was down. So your service in another Region depends on that Region.",
-     "Make the service use only its own Region. Ignore this if those calls are health probes.")
+     "while your service there was down. So the caller was your service in another Region, which "
+     "depends on the failed Region.", "Make each instance call only its own Region. Ignore this if "
+     "those calls only probe the other Region's health.")
 NOTE(LOSSES_UNTESTED, CAVEAT, UNTESTED, "Untested",
      "{-reads}The program made no writes, so the run could not test for data loss.")
 
@@ -284,7 +285,7 @@ NOTE(FOUND_UNHEALTHY, FIGURE, SEEN, "Failover",
 NOTE(SWITCHED_OFF, FIGURE, SEEN, "Failover",
      "The ARC routing control of {region} was turned off {duration} after the errors began.")
 NOTE(USERS_MOVED, FIGURE, SEEN, "Failover",
-     "It then took {duration} until the last user had moved to another Region.")
+     "Users then moved to another Region, and their last failed request ended {duration} later.")
 NOTE(ERRORS_WENT_ON, FIGURE, SEEN, "Failover",
      "Although the routing had changed, users got errors for another {duration}.")
 NOTE(NO_REGION_LEFT, FIGURE, SEEN, "Failover", "For a time, users had no Region to go to: each was "
@@ -305,10 +306,10 @@ NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
 NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx status. Tidemark "
      "counts those neither as errors nor as successes.")
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
-     "Your service told users of a success while {count} of its DynamoDB requests in {region} "
-     "failed, even after retries. It may be hiding errors, so those responses do not count as a "
-     "recovery.",
-     "Return a 5xx when such a request fails.")
+     "{count} request[|s] from your service to DynamoDB in {region} failed without a successful "
+     "retry, while users kept getting successes. Your service may be hiding errors, so Tidemark "
+     "does not count that time as recovered.",
+     "If your code ignores such a failure, return a 5xx instead.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
@@ -453,17 +454,17 @@ CAUSE(CAUSE_NAME_NEVER_WORKED, "{name} never succeeded, not even before the outa
 CAUSE(CAUSE_NEVER_HEALTHY, "The health check never passed in {regions}, so the routing had no "
       "healthy Region to move users to.", SETUP_FIRST)
 #undef SETUP_FIRST
-CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> passed all {checks} times while "
-      "requests in {region} failed or hung, so no user moved to another Region.",
+CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> kept passing while requests in "
+      "{region} failed or hung, so no user moved to another Region.",
       "<Make {path} read the table in its own Region each time, with a short timeout, no retry and "
       "no cached result.><The health check only opens a connection. Give the service a path that "
       "reads its table, and name that path in `--health`.{-no_path}>")
-CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> flapped in {region}: it failed "
-      "{failed} of {checks} times, and passed in between.< Users were sent back there {returns} "
-      "time[|s] during the outage.>< So the Region was never marked as unhealthy, which takes "
-      "{in_a_row} failures in a row< at nearly all of the {checkers} health checkers>.>",
-      "Base the health check on the recent error rate of your calls to the table. Keep it failing "
-      "until those calls have worked for a while.")
+CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only some of the time in "
+      "{region}: {failed} of {checks} times during the outage.< Users were sent back there "
+      "{returns} time[|s].>< So no user moved: a Region is unhealthy only after {in_a_row} "
+      "failures in a row< at nearly all of the {checkers} health checkers>.>",
+      "Make the health check fail if many recent calls to the table have failed or needed retries. "
+      "Keep it failing until those calls have worked for a while.")
 CAUSE(CAUSE_MOVED_LATE, "Users left {region} too late for your objective of {threshold}. The "
       "health checks took {detection} to mark it as unhealthy<, and DNS caches took {caches} "
       "more>.", "<Do not cache the health check's result: it still passed for {passing} of the "
@@ -506,8 +507,8 @@ FLAW(INVERTED, "The health check {check} of {record} is inverted, so Route 53 se
 FLAW(WRONG_TARGET, "The health check {check} watches another Region than its record {record} leads "
      "to, so the users stay in {region}.", "Point each record's health check at that record's own "
      "Region.")
-FLAW(SAME_CHECK, "{record} uses {check}, like the record of {region}. So both are unhealthy "
-     "together, and Route 53 moves no user.",
+FLAW(SAME_CHECK, "The record {record} has the same health check as the record for {region}, namely "
+     "{check}. So both records turn unhealthy together, and Route 53 moves no user.",
      "Give each Region's record a health check of its own.")
 FLAW(SHARED_NAME,
      "The health check {check} of {record} calls the same domain name as your users. So it may "
@@ -533,8 +534,9 @@ CAUSE(CAUSE_FAILED_ELSEWHERE, "Your service in {region} failed too, although the
       "{lost}.< Its last failure there: {error}.>< Its calls to DynamoDB went to "
       "{lost}.{-called}>< That redirect counts as a failure, because the request was not "
       "redirected there before the outage.{-redirect}>",
-      "<Let each instance call DynamoDB in its own Region, which is in AWS_REGION. {-called}><If "
-      "the redirect leads to a login, make your sessions valid in all Regions.{-redirect}>")
+      "<Let each instance call DynamoDB in its own Region, which is in AWS_REGION.{-called}>"
+      "< {-called}{-redirect}><If the redirect leads to a login, make your sessions valid in all "
+      "Regions.{-redirect}>")
 CAUSE(CAUSE_THROTTLED, "During the outage, " THROTTLED ", retries included.",
       "Give that replica and its indexes enough capacity for all users. Auto scaling takes "
       "minutes, so raise its minimum.")
@@ -550,15 +552,16 @@ CAUSE(CAUSE_TABLE_STAYED, "Writes to table {table} stayed in {region}, while tho
       "failed over.< The last failed write got a 5xx.{-server_error}>< The last failed write got "
       "no response.{-unanswered}>", "Fail over the writes to {table} as you do those to {other}. "
       "Look for a client that is fixed to {region}.")
-CAUSE(CAUSE_CALL_HUNG,
-      "Calls to {region} hung:< a request took {request},>< an attempt to connect took {connect}>.",
-      "<Set a short timeout for requests: `read_timeout` in boto3, `abortSignal` in JavaScript, "
-      "`apiCallAttemptTimeout` in Java, `WithTimeout` in Go. {-request}><Set a short timeout for "
-      "connecting: `connect_timeout` in boto3, `connectionTimeout` in JavaScript, "
-      "`apiCallAttemptTimeout` in Java, `net.Dialer.Timeout` in Go. {-connect}>Limit retries, "
-      "because each can take the full timeout.")
-CAUSE(CAUSE_RETRIES, "One call to {region} took the SDK {tries} attempts and {duration}.",
-      "Allow fewer tries: `total_max_attempts` in boto3, `maxAttempts` in JavaScript and Java, "
+CAUSE(CAUSE_CALL_HUNG, "Calls to DynamoDB in {region} hung.< One request waited {request} for its "
+      "response.>< One attempt to connect lasted {connect}, including TCP's own retries.>",
+      "<Set a short timeout for requests (`read_timeout` in boto3, `abortSignal` in JavaScript, "
+      "`apiCallAttemptTimeout` in Java, `WithTimeout` in Go). {-request}><Set a short timeout for "
+      "connecting (`connect_timeout` in boto3, `connectionTimeout` in JavaScript, "
+      "`apiCallAttemptTimeout` in Java, `net.Dialer.Timeout` in Go). {-connect}>Also allow few "
+      "retries, because each retry can wait for the whole timeout.")
+CAUSE(CAUSE_RETRIES, "{-region}The SDK made {tries} attempts at one call to DynamoDB in {region}, "
+      "which took {duration} in all.",
+      "Allow fewer attempts: `total_max_attempts` in boto3, `maxAttempts` in JavaScript and Java, "
       "`WithRetryMaxAttempts` in Go.")
 CAUSE(CAUSE_BACKLOG, "A backlog built up during the outage: the response time of the operation "
       "\"{operation}\" grew from {first} to {last}.< Single calls to {region} took up to {call}.>",
@@ -567,18 +570,19 @@ CAUSE(CAUSE_BACKLOG, "A backlog built up during the outage: the response time of
 CAUSE(CAUSE_NO_FAILOVER,
       "The program sent no request to another Region during the outage of {region}.",
       "Retry failed calls in another Region, and lower the SDK's number of retries.")
-CAUSE(CAUSE_EARLY_FAILBACK, "Traffic returned to {region} too early.< After the Region was back, "
-      "{failed} operation[|s] failed over {duration}< (last error: {error})>.>< New writes there "
-      "overwrote {overwritten} write[|s] that had not replicated there yet.>",
+CAUSE(CAUSE_EARLY_FAILBACK, "Traffic returned to {region} too early after the outage.< Once the "
+      "Region was back, {failed} operation[|s] failed within {duration}< (last error: {error})>.>"
+      "< New writes in {region} overwrote {overwritten} write[|s] from another Region that had not "
+      "replicated yet.>",
       "<Fail back, or let the health check pass, only when real operations succeed in that Region "
-      "again. {-failed}>Give replication time to catch up before you fail back.")
+      "again. {-failed}>Before you fail back, stop the writes in the other Region, and wait until "
+      "they have replicated.")
 CAUSE(CAUSE_OVERWRITES, "{count} write[ was|s were] overwritten, because another Region wrote the "
       "same item before [it|they] had replicated there.", "Before you write an item in another "
       "Region, wait until its earlier writes have replicated there. The run's report.html lists "
       "the overwritten writes.")
-CAUSE(CAUSE_LAG, "Up to {count} write[|s] had not replicated when the Region failed.",
-      "Accept an RPO that is longer than your replication lag, or use a strongly consistent "
-      "table.")
+CAUSE(CAUSE_LAG, "Replication was {count} write[|s] behind.",
+      "Set an RPO that is longer than your replication lag, or use a strongly consistent table.")
 CAUSE(CAUSE_UNACKNOWLEDGED, "At least {count} write[|s] took effect although the program saw an "
       "error or a timeout.< {repeated} then took effect again in a retry.>")
 CAUSE(CAUSE_STRAYS,
@@ -980,7 +984,7 @@ NOTE(PHASE_TIMED_OUT, VERDICT, FATAL, "", "{-phase}<phase {phase} ended{-scripte
      "exec.log.{-drill}>")
 NOTE(PROGRAM_CRASHED, VERDICT, FATAL, "",
      "the program crashed with exit code {exit_code}<, after the outage{-healed}>",
-     "See the last error in exec.log. Make your program catch it, and retry in another Region.")
+     "Make your program catch the error at the end of exec.log, and retry in another Region.")
 NOTE(INSTANCE_CRASHED, VERDICT, FATAL, "",
      "your service in {region} exited or did not start, at {moment}, although its Region had no "
      "outage then", "Fix the error at the end of service-{region}.log.")
@@ -1031,9 +1035,9 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
 /* ---- What only a drill's summary lists as not tested ---- */
 
 NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "Your requests or operations had no id, so Tidemark "
-      "could not check whether each one was stored exactly once.", "For a service, put the "
-      "placeholder `{id}` into a request, in a value that the service stores. For a program, "
-      "store the id that a test helper gives each operation.")
+     "could not check that each one was stored exactly once.", "If you drill a service, put `{id}` "
+     "into a request, in a value that the service stores. If you drill a program, run its "
+     "operations through a helper such as `tidemark.load`, and store the id that each one gets.")
 NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark did not test {names} with a change of "
       "Region between steps, because the two Regions never served users at the same time after "
       "the outage.",

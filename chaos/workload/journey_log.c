@@ -147,7 +147,10 @@ void journey_log_add_journey(struct journey_log *log, const struct journey *jour
     logged->successes += row.outcome == OPERATION_OK;
     if (result != NULL && row.outcome != OPERATION_OK) {
         buf_reset(&log->scratch);
-        buf_printf(&log->scratch, "step %u %s", journey->step->number, result->why.text);
+        buf_printf(&log->scratch, "step %u (%.40s) %s", journey->step->number,
+                   operation_texts_get(&log->steps.names,
+                                       logged->steps[journey->step - journey->listed->steps].name),
+                   result->why.text);
         row.error = operation_texts_add(&log->journeys.errors, buf_view(&log->scratch));
         row.status = result->status;
         if (logged->failed_step == NULL || journey->step >= logged->failed_step) {

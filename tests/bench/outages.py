@@ -37,7 +37,7 @@ def time_shop(*options: str) -> tuple[float, float]:
             stdout=subprocess.DEVNULL, stderr=subprocess.PIPE) as drill:
         began = time.perf_counter()
         (announced, at), = [(int(found[1]), time.perf_counter()) for line in drill.stderr or ()
-                            if (found := re.search(r"about (\d+) s$", line))]
+                            if (found := re.search(r"take about (\d+) s\b", line))]
         assert drill.wait() in (0, 4), "an outage is neither passed nor too slow"
         return time.perf_counter() - began, announced / (time.perf_counter() - at)
 

@@ -64,7 +64,7 @@ void check_take_checker(struct check_finding *finding, enum checker checker);
 /* Makes the check unknown if a gap in the evidence affects this measurement. */
 void check_take_gap(struct check_finding *finding, enum scenario_metric metric);
 /* Adds a problem for each name of the users' operations that this harm has met. `harm_text` follows
- * "3 operations of NAME". */
+ * "3 operations named NAME". */
 void check_take_harm(struct check_finding *finding, enum harm harm, const char *harm_text,
                      const char *advice);
 /* Sorts the problems from this one on by their subjects, which they all have. A saved run numbers

@@ -41,12 +41,15 @@ void check_of_duplicates(struct check_finding *finding)
     check_repeats(finding);
     if (finding->outcome->evidence->journeys.count > 0)
         check_take_harm(
-            finding, HARM_DUPLICATED, "stored more items, or added to one more often, than usual",
-            "Derive each item's key from the request's idempotency key, so that a retry writes the "
-            "same item. Looking that key up first is not enough, because the first write may not "
-            "have replicated yet. Guard an ADD with a condition that fails on a retry.");
+            finding, HARM_DUPLICATED,
+            "wrote more than such journeys did before the outage: an extra item, or an extra ADD "
+            "to a counter",
+            "Use the request's idempotency key as the item's key, so that a retry writes the same "
+            "item. Checking for an earlier try is not enough, because its write may not have "
+            "replicated yet. Give an ADD a condition that fails on a retry.");
     else
-        check_take_harm(finding, HARM_DUPLICATED, "stored more items than usual",
+        check_take_harm(finding, HARM_DUPLICATED,
+                        "stored more items than such operations did before the outage",
                         "Retry with the same key, because a write that got an error may have taken "
                         "effect.");
 }

@@ -12,10 +12,9 @@
     "Write each item in one Region at a time: give each item a home Region, let users return to "  \
     "a Region only after replication has caught up, or use a strongly consistent table."
 #define OWN_JOURNEY_ADVICE                                                                         \
-    "Make a retried step write exactly the same item: no condition, new timestamp or random "      \
-    "value. Do not let a step change an item that an earlier step wrote. Otherwise use home "      \
-    "rules or a strong "                                                                           \
-    "table."
+    "Make a retried step write exactly the same item, with no condition, new timestamp or random " \
+    "value. Do not let a later step change an item that an earlier step wrote. If you need to, "   \
+    "write each item in one Region only, or use a strongly consistent table."
 
 struct table_damage {
     uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */
@@ -103,7 +102,7 @@ static void count_damage(const struct outcome *outcome, struct table_damage *tab
         if (write->reason != MISSING_OVERWRITTEN)
             continue;
         if (is_harmless(outcome, write, overwrites[i].winner))
-            tables[ops[write->op].table].harmless++;
+            tables[ops[write->op].table].harmless += !write->doubtful;
         else
             count_overwrite(outcome, write, overwrites[i].winner, &tables[ops[write->op].table]);
     }
@@ -129,10 +128,11 @@ static void add_damage(struct check_finding *finding, const char *table, const u
                      : count == 1 ? "was overwritten"
                                   : "were overwritten");
     if (harmless > 0)
-        text = outcome_text(finding->outcome,
-                            "%s The figure Overwritten counts up to %s more, such as stranded "
-                            "writes, which do not fail the drill.",
-                            text, text_count(harmless).text);
+        text = outcome_text(
+            finding->outcome,
+            "%s The total of overwritten writes also has %s that this check "
+            "allows: writes that the outage had stranded, or that an identical write replaced.",
+            text, text_count(harmless).text);
     check_add(finding, (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count,
                                               text, ADVICE, .metric = metric});
 }
@@ -150,7 +150,8 @@ static void add_own_journeys(struct check_finding *finding, const char *table,
         (struct check_problem){
             CHECK_FAILED, table, damage->by_own_journey,
             outcome_text(outcome,
-                         "In table %s, journeys overwrote %s of their own from another Region. %s",
+                         "In table %s, journeys overwrote %s of their own. Such a journey wrote "
+                         "one item in two Regions, before its first write had replicated. %s",
                          table, text_counted(damage->by_own_journey, "successful write").text,
                          journey_story_tell(outcome, damage->journey).text),
             OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});

@@ -141,8 +141,8 @@ static void judge_name(struct check_finding *finding, uint8_t name)
                           CHECK_FAILED, text,
                           .text = outcome_text(outcome,
                                                "The operation %s had not recovered when the outage "
-                                               "ended, after %s.",
-                                               text, text_duration(ns).text),
+                                               "ended after %.1f s.",
+                                               text, (double)ns / 1e9),
                           .metric = METRIC_FAILOVER});
     }
     const struct recovery_failures last = found->figures.names[name].last_failures;

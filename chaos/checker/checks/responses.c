@@ -15,12 +15,13 @@ struct wrong_journeys { /* of one name, which went wrong in the same way */
 static const struct cause {
     const char *code, *advice;
 } stale_read = {"stale_read",
-                "A user who changes Region can be faster than replication. Ask the other Region "
-                "for an item that yours lacks, or use a strong table."},
-  local_state = {"local_state",
-                 "The second Region did not know what the first had done. Keep no session in an "
-                 "instance's memory: sign it with a key that all Regions have, or store it in a "
-                 "global table, and ask the other Region if yours lacks it."},
+                "A user can reach the other Region before their write does. If an item is missing "
+                "in your Region, read it from the other one. Or use a strongly consistent table."},
+  local_state =
+      {"local_state",
+       "Do not keep sessions in a server's memory, where the other Region cannot see them. "
+       "Use a token that is signed with a key that all Regions have. Or store the session "
+       "in a global table, and read it from the other Region if it has not replicated yet."},
   one_region = {"one_region",
                 "This journey stayed in one Region. Look for a DynamoDB error that your code "
                 "turns into a 4xx, for state that a restart loses, and for a read that is not "
@@ -38,7 +39,7 @@ static void add_problem(struct check_finding *finding, struct wrong_journeys wro
     const char *error = operation_texts_get(&log->errors, wrong.example->error);
     check_add(finding, (struct check_problem){
                            CHECK_FAILED, name, wrong.count,
-                           outcome_text(outcome, "In %s of %s, %s. %s",
+                           outcome_text(outcome, "In %s named `%s`, %s. %s",
                                         text_counted(wrong.count, "journey").text, name,
                                         error != NULL ? error : "a step failed", story.text),
                            cause->advice, .metric = SCENARIO_METRIC_COUNT, .cause = cause->code});

@@ -8,11 +8,13 @@
 #include "conflict/base/array.h"
 
 #define FILTER_ADVICE                                                                              \
-    "Store the writing Region in each item, and give the function a trigger in each Region that "  \
-    "filters on it."
+    "Each replica's stream has the writes of all Regions. So store the writing Region in each "    \
+    "item, "                                                                                       \
+    "and give the function a trigger in each Region that filters for that Region's own writes."
 
 struct trigger_damage { /* changes, but `new_twice` counts items */
     uint64_t never, several, new_twice, elsewhere;
+    uint64_t stranded_never, stranded_several; /* further changes, which fail nothing */
     bool failed; /* a trigger has taken one of the `never`, so its calls have not succeeded */
 };
 
@@ -168,7 +170,10 @@ static struct trigger_damage count_damage(const struct evidence *evidence,
         const struct evidence_change *change = &function->changes[i];
         const bool never = change->never && !has_lost_trigger(evidence, function, change);
         const bool several = __builtin_popcountll(change->handlers) > 1;
-        if ((never || several) && !was_stranded(evidence, change)) {
+        if ((never || several) && was_stranded(evidence, change)) {
+            damage.stranded_never += never;
+            damage.stranded_several += several;
+        } else {
             damage.never += never;
             damage.several += several;
             damage.failed |= never && change->takers != 0;
@@ -185,22 +190,22 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
     const struct trigger_damage damage = count_damage(outcome->evidence, function);
     const char *twice = outcome_text(outcome, "%s" CHECK_TWICE_SUFFIX, function->name);
     const struct {
-        uint64_t count;
+        uint64_t count, stranded;
         enum scenario_metric metric; /* a threshold on it replaces this part */
         const char *verb, *noun, *rest, *advice, *narrower;
     } parts[] = {
-        {damage.never, METRIC_NEVER_HANDLED, "never handled", "change", "",
+        {damage.never, damage.stranded_never, METRIC_NEVER_HANDLED, "never handled", "change", "",
          damage.failed ? "The function failed when it was called. If it runs from your template, "
                          "see its errors in functions-REGION.log in the outage's folder."
                        : "Give the function a trigger in each Region.",
          NULL},
-        {damage.several, METRIC_HANDLED_TWICE, "handled", "change", " in several Regions",
-         FILTER_ADVICE, twice},
-        {damage.new_twice, SCENARIO_METRIC_COUNT, "handled", "item", " as new in two Regions",
+        {damage.several, damage.stranded_several, METRIC_HANDLED_TWICE, "handled", "change",
+         " more than once, in different Regions", FILTER_ADVICE, twice},
+        {damage.new_twice, 0, SCENARIO_METRIC_COUNT, "handled", "item", " as new in two Regions",
          "Create each item in one Region only, as with home rules, or make the function "
          "idempotent.",
          twice},
-        {damage.elsewhere, SCENARIO_METRIC_COUNT,
+        {damage.elsewhere, 0, SCENARIO_METRIC_COUNT,
          "handled the failing Region's changes, but not the", "change", " made elsewhere",
          FILTER_ADVICE, NULL}};
     for (size_t i = 0; i < array_len(parts); i++) {
@@ -209,6 +214,11 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
         const char *text = outcome_text(
             outcome, "Function %s %s %s of table %s%s.", function->name, parts[i].verb,
             text_counted(parts[i].count, parts[i].noun).text, function->table, parts[i].rest);
+        if (parts[i].stranded > 0)
+            text = outcome_text(
+                outcome,
+                "%s This check excuses %s more, which had not replicated when the Region failed.",
+                text, text_count(parts[i].stranded).text);
         check_add(finding, (struct check_problem){CHECK_FAILED, function->name, parts[i].count,
                                                   text, parts[i].advice, .metric = parts[i].metric,
                                                   .narrower = parts[i].narrower});

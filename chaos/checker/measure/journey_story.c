@@ -75,9 +75,7 @@ static struct miss find_miss(const struct outcome *outcome, const struct operati
 static void append_request(const struct outcome *outcome, const struct operation *request,
                            struct buf *to)
 {
-    buf_printf(to, "at %s, %s got ",
-               text_moment(request->start_ns, outcome->evidence->began_ns).text,
-               operation_name(evidence_requests(outcome->evidence), request));
+    buf_printf(to, "%s got ", operation_name(evidence_requests(outcome->evidence), request));
     if (request->status != 0)
         buf_printf(to, "%d", request->status);
     else
@@ -99,14 +97,18 @@ struct journey_story journey_story_tell(struct outcome *outcome, const struct op
             *array_add(requests, count, cap) = request;
     if (count == 0)
         return story;
-    buf_append_text(&text,
-                    row->crosses ? "Tidemark moved this one at the failback" : "For example");
+    buf_printf(&text, "%s began %.1f s into the run",
+               row->crosses
+                   ? "Tidemark moved one user to the other Region in the middle of a journey, as "
+                     "can happen when users return after an outage. That journey"
+                   : "For example, one such journey",
+               (double)numbers_since(outcome->evidence->began_ns, requests[0]->start_ns) / 1e9);
     const uint32_t first = count > REQUESTS_SHOWN_MAX ? count - REQUESTS_SHOWN_MAX : 0;
     for (uint32_t i = 0; i < count; i++) {
         story.has_moved |= requests[i]->region != requests[0]->region;
         if (i < first)
             continue;
-        buf_append_text(&text, i > first ? "; " : i > 0 ? ": …; " : ": ");
+        buf_append_text(&text, i > first ? ", then " : i > 0 ? ": …, then " : ": ");
         append_request(outcome, requests[i], &text);
     }
     buf_append_u8(&text, '.');
@@ -115,11 +117,11 @@ struct journey_story journey_story_tell(struct outcome *outcome, const struct op
         miss = find_miss(outcome, id, requests[i]);
         story.was_stale = miss.write != NULL && i + 1 == count;
         if (miss.write != NULL)
-            buf_printf(&text, " Its write to table %s in %s had %snot yet arrived in %s.",
-                       outcome->versions->names[miss.write->table].text,
-                       region_name(outcome, history_writer(miss.write)),
-                       miss.is_certain ? "" : "perhaps ",
-                       region_name(outcome, requests[i]->region));
+            buf_printf(
+                &text, " The journey's write to table %s in %s had %snot yet replicated to %s.",
+                outcome->versions->names[miss.write->table].text,
+                region_name(outcome, history_writer(miss.write)), miss.is_certain ? "" : "perhaps ",
+                region_name(outcome, requests[i]->region));
     }
     story.text = bytes_copy_text(&outcome->arena, buf_view(&text));
     return story;

@@ -2,8 +2,8 @@
 #ifndef CHECKER_MEASURE_UNTESTED_H
 #define CHECKER_MEASURE_UNTESTED_H
 
-/* Finds out whether the faults that stopped a Region have tested a program. The manual's
- * operations.md has the rules. A set of Regions has a bit for each index. */
+/* Finds out whether the faults that stopped a Region have tested a program. A set of Regions has a
+ * bit for each index. */
 
 #include "chaos/checker/measure/outcome.h"
 

@@ -62,7 +62,7 @@ static void print_failover(const struct row *row, struct buf *to)
     if (!has_figures(row))
         return;
     if (row->failover_kind == ROW_STAYED)
-        buf_printf(to, "none in %s", facts_text(METRIC_FAILOVER, (double)row->stayed_ns).text);
+        buf_append_text(to, facts_no_recovery(row->stayed_ns).text);
     else if (row->failover_kind == ROW_TIMED)
         buf_append_text(to, range_text(METRIC_FAILOVER, row->failover).text);
     else
@@ -87,7 +87,7 @@ static void print_lost(const struct row *row, struct buf *to)
         return;
     buf_append_text(to, range_text(METRIC_RPO_COUNT, row->lost).text);
     if (row->lost.least > 0)
-        buf_printf(to, " (%s)", range_text(METRIC_RPO_TIME, row->lost_age).text);
+        buf_printf(to, " (oldest %s)", range_text(METRIC_RPO_TIME, row->lost_age).text);
     buf_append_text(to, comparison_marks_lost(row) ? " *" : "");
 }
 

@@ -9,6 +9,7 @@
 #include "chaos/report/summary/overview.h"
 
 #define COMPARISON_NAME "outages.json" /* in a drill's folder */
+#define COMPARISON_WAIVER_PLACE "under drill in tidemark.yaml"
 enum { COMPARISON_VERSION = 1, COMPARISON_REPEAT_MAX = 100 };
 
 struct rows {
@@ -31,7 +32,7 @@ struct objective {
     const char *threshold; /* NULL: none was set */
     enum objective_result result;
     uint32_t counts[OBJECTIVE_MISSED + 1], outages;
-    const char *label, *text; /* "RTO 60 s", and "missed in 7 of 8 outages (worst 131 s)." */
+    const char *label, *text; /* "RTO 60 s", and "missed in 7 of 8 outages. ..." */
 };
 
 /* The rows that did not pass for one reason. */
@@ -86,6 +87,8 @@ json_t *compare_read_summary(const char *folder, struct buf *error);
 /* Gives a drill's comparison its verdict, and all that stands below its table. */
 void comparison_conclude(struct comparison *comparison, bool interrupted,
                          struct row_waivers waivers);
+/* Appends the keys of the object as "`crash`, `hang` and `dns`". */
+void comparison_append_names(json_t *names, struct buf *to);
 /* Returns the object under this key, which it adds if needed. */
 json_t *comparison_object_under(json_t *object, const char *key);
 /* False: a waiver is refused, and `setup` says why. */

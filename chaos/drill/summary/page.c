@@ -93,12 +93,11 @@ static void put_table(struct page *page, const char *label, struct rows rows, co
 static void put_legend(struct page *page, const struct comparison *comparison)
 {
     page_put(page,
-             "<p class=\"muted legend\">RTO (recovery time objective): how soon the users' "
-             "operations must work again, and the longest that one may wait. \"None in\" a time: "
-             "they did "
-             "not within the outage. RPO (recovery point objective): how many writes only a dead "
-             "Region may have, or how old. They are stranded until it is back, or lost if its data "
-             "is destroyed. Overwritten: replaced by a write that had not seen them. %s Timeline: ",
+             "<p class=\"muted legend\">Failover (RTO): the time until users were served again, or "
+             "the longest wait of one user if that is longer. Lost or stranded (RPO): the writes "
+             "that had not replicated when the Region died. They are stranded until it is back, or "
+             "lost if its data is destroyed. Overwritten: the writes that lost a conflict between "
+             "Regions. %s Timeline: ",
              comparison->footnote != NULL ? comparison->footnote : "");
     page_steps_legend(page);
     page_legend(page, "outage", "outage");
@@ -137,14 +136,15 @@ static void put_finding(struct page *page, const struct finding *finding, bool f
 {
     page_put(page,
              "<section class=\"finding\"><h2>%s: <span class=\"%s\">%s</span></h2>\n<p>%s</p>\n",
-             first ? "Fix first" : "Then", overview_verdict(finding->exit, false).tone,
+             first ? "Fix first" : "Fix next", overview_verdict(finding->exit, false).tone,
              finding->names, finding->text);
     json_each(path, finding->logs)
         page_put(page, "<p><b>Log:</b> <code>%s</code></p>\n", json_string_value(path));
     if (finding->problem->advice != NULL)
         page_put(page, "<p><b>To do:</b> %s</p>\n", finding->problem->advice);
     if (finding->accept != NULL)
-        page_put(page, "<p><b>Or waive it:</b> <code>%s</code></p>\n", finding->accept);
+        page_put(page, "<p><b>Or waive it</b> " COMPARISON_WAIVER_PLACE ": <code>%s</code></p>\n",
+                 finding->accept);
     if (finding->row->command != NULL)
         page_put(page, "<p class=\"muted\">Repeat it: <code>%s</code></p>\n",
                  finding->row->command);

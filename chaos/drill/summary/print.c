@@ -83,8 +83,10 @@ static void print_lines(const json_t *lines)
 static void print_finding(const struct finding *finding, bool first)
 {
     json_t *lines cleanup(json_decrefp) = NULL;
-    char *reason cleanup(text_release) = text_new("%s: %s", finding->names, finding->text);
-    overview_add(&lines, "bad", first ? "Fix first" : "Then", reason);
+    char *reason cleanup(text_release) =
+        text_new("Outage%s %s: %s", plural(json_array_size(finding->outages)), finding->names,
+                 finding->text);
+    overview_add(&lines, "bad", first ? "Fix first" : "Fix next", reason);
     json_each(line, finding->output) {
         char *quoted cleanup(text_release) = text_new("| %s", json_string_value(line));
         overview_add(&lines, "plain", "", quoted);
@@ -93,7 +95,10 @@ static void print_finding(const struct finding *finding, bool first)
         overview_add(&lines, "plain", "To do", finding->problem->advice);
     print_lines(lines);
     if (finding->accept != NULL) /* these are on one line each, so that they can be copied */
-        printf("Or waive it  %s\n", finding->accept);
+        printf("Or waive it  %s  # " COMPARISON_WAIVER_PLACE "\n", finding->accept);
+    if (finding->row->folder != NULL)
+        printf("Details      %s/" REPORT_PAGE_NAME ", and the logs beside it\n",
+               finding->row->folder);
     if (finding->row->command != NULL)
         printf("Repeat it    %s\n", finding->row->command);
 }
@@ -128,7 +133,9 @@ void comparison_print(const struct comparison *comparison, bool as_json)
     print_lines(objectives);
     if (comparison->verdict != NULL)
         printf("\ndrill: %s: %s\n",
-               comparison->exit == OUTCOME_HARNESS ? "error" : facts_exit_text(comparison->exit),
+               comparison->exit == OUTCOME_HARNESS ? "error"
+               : comparison->exit == OUTCOME_WRONG ? "failed"
+                                                   : facts_exit_text(comparison->exit),
                comparison->verdict);
 }
 
@@ -181,12 +188,12 @@ void comparison_markdown(const struct comparison *comparison, const char *base, 
     put_text("\n", comparison->footnote, "\n", to);
     for (uint32_t i = 0; i < comparison->finding_count; i++) {
         const struct finding *finding = &comparison->findings[i];
-        put_text(i == 0 ? "\n### Fix first: " : "\n### Then: ", finding->names, "\n\n", to);
+        put_text(i == 0 ? "\n### Fix first: " : "\n### Fix next: ", finding->names, "\n\n", to);
         put_text("", finding->text, "\n\n", to);
         json_each(path, finding->logs)
             put_text("- Log: ", json_string_value(path), "\n", to);
         put_text("- To do: ", finding->problem->advice, "\n", to);
-        put_text("- Or waive it: ", finding->accept, "\n", to);
+        put_text("- Or waive it " COMPARISON_WAIVER_PLACE ": ", finding->accept, "\n", to);
         put_text("- Repeat it: ", finding->row->command, "\n", to);
     }
     put_lines("\n### Waivers\n\n", comparison->waivers, to);

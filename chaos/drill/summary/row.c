@@ -99,7 +99,8 @@ static void take_figures(struct row *row, const struct outcome *outcome)
     row->lag_ns = lag_of(outcome);
     row->failover = whole(outcome, METRIC_FAILOVER);
     row->failover_kind = failover_kind_of(outcome, row->failover);
-    row->stayed_ns = outcome->worst_outage.to_ns - outcome->worst_outage.from_ns;
+    row->stayed_ns = (uint64_t)(1e9 * json_number_value(json_object_get(
+                                          note_find(outcome->notes, NOTE_FAILOVER), "outage")));
     row->lost = whole(outcome, program ? METRIC_STRANDED_COUNT : METRIC_RPO_COUNT);
     row->lost_age = whole(outcome, program ? METRIC_STRANDED_TIME : METRIC_RPO_TIME);
     row->overwritten = whole(outcome, METRIC_LOST_UPDATES);
@@ -163,7 +164,7 @@ static void take_threshold(struct row *row, const struct outcome *outcome,
     struct buf text cleanup(buf_deinit) = {0};
     buf_printf(&text, "%s%s%s%s%s", first ? "" : objective->threshold, first ? "" : " and ",
                scenario_metric_info(expect->metric)->unit == METRIC_UNIT_TIME
-                   ? text_phrase("%g s", expect->limit / 1e9).text
+                   ? facts_limit_text(expect->limit).text
                    : text_counted((uint64_t)expect->limit, "write").text,
                expect->table != NULL ? " for table " : "",
                expect->table != NULL ? expect->table : "");
@@ -219,8 +220,8 @@ static void take_objectives(struct row *row, const struct outcome *outcome)
             result == CHECK_PASSED || has_other_threshold(outcome, i))
             continue;
         check_each_problem(problem, &outcome->findings[check])
-            if (objective->result == OBJECTIVE_MET && objective->reason == NULL &&
-                problem->result == result && problem->waiver == NULL)
+            if ((objective->result == OBJECTIVE_MET || result == CHECK_FAILED) &&
+                objective->reason == NULL && problem->result == result && problem->waiver == NULL)
                 objective->reason = row_keep(row, problem->text);
         objective->result = result == CHECK_FAILED ? OBJECTIVE_MISSED : OBJECTIVE_UNKNOWN;
     }

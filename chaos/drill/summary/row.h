@@ -44,7 +44,7 @@ struct row_objective {
     enum objective_result result;
     const char *threshold;    /* "60 s", "5 s and 10 writes of table orders"; NULL: it is unset */
     struct range time, count; /* of the judged tables. The RTO has no count. */
-    const char *reason;       /* why its check did not pass, if its threshold held; or NULL */
+    const char *reason;       /* why its check did not pass, if its figures do not show it */
 };
 
 /* One reason why a row did not pass. Rows with the same key share one finding. */

@@ -70,7 +70,7 @@ static void append_starts(const struct mask *mask, struct scenario_texts texts, 
 static void append_service(const struct scenario *scenario, struct buf *to)
 {
     if (scenario->service.of_template)
-        buf_append_text(to, "The routes of the template");
+        buf_append_text(to, "The Lambda functions behind your template's HTTP routes");
     else
         append_command(scenario->service.exec, to);
     for (uint8_t i = 0; i < SERVICE_REGIONS_MAX; i++)
@@ -103,22 +103,21 @@ static void append_records(const struct scenario *scenario, struct buf *to)
 {
     const struct hosted_zone *zone = scenario->service.zone;
     hosted_zone_each_record(record, zone) {
-        const char *before = ", with ";
-        buf_printf(to, "%s%s leads to %s", record > zone->records ? " " : "", record->id,
+        buf_printf(to, "%sThe record %s leads to %s.", record > zone->records ? " " : "",
+                   record->id,
                    record->region != ROUTE_NONE ? scenario->cluster.region[record->region].name
                                                 : zone->records[record->alias].id);
         hosted_zone_each_check(each, zone) {
             if ((record->checks & route_check_bit(zone, each)) == 0)
                 continue;
-            buf_printf(to, "%s%s", before, each->id);
+            buf_printf(to, " It has the health check %s", each->id);
             if (route_check_asks(each))
-                buf_printf(to, " (%.200s every %g s, unhealthy after %s)",
+                buf_printf(to, ", which tries %.200s every %g s and turns unhealthy after %s",
                            each->type == ROUTE_HTTP ? each->path : "a TCP connection",
                            (double)each->interval_ns / 1e9,
                            text_counted(each->threshold, "failure").text);
-            before = " and ";
+            buf_append_u8(to, '.');
         }
-        buf_append_u8(to, '.');
     }
 }
 
@@ -127,7 +126,7 @@ static void append_routing(const struct scenario *scenario, struct buf *to)
     const struct service_settings *service = &scenario->service;
     if (service->regions == 0)
         return;
-    buf_printf(to, "The policy is `%s`, and the DNS TTL is %g s. ",
+    buf_printf(to, "The routing policy is `%s`, and the DNS TTL is %g s. ",
                service_policy_name(service->policy), (double)service->ttl_ns / 1e9);
     if (service->stragglers > 0)
         buf_printf(to, "%g %% of the users move %g s later. ", service->stragglers * 100,
@@ -136,11 +135,12 @@ static void append_routing(const struct scenario *scenario, struct buf *to)
         append_records(scenario, to);
         return;
     }
-    buf_printf(to, "%s %s%s ", text_counted(service->checkers, "health checker").text,
-               service->health != NULL ? "request" : "open", service->checkers == 1 ? "s" : "");
+    buf_printf(to, "%s%s %s ", service->checkers > 1 ? "Each of " : "",
+               text_counted(service->checkers, "health checker").text,
+               service->health != NULL ? "requests" : "opens");
     text_line(bytes_text(service->health != NULL ? service->health : "a TCP connection"),
               NAME_BYTES_SHOWN, to);
-    buf_printf(to, " every %g s. A Region is unhealthy after %s%s.",
+    buf_printf(to, " every %g s, and reports a Region as unhealthy after %s%s.",
                (double)service->interval_ns / 1e9, text_counted(service->threshold, "failure").text,
                service->threshold > 1 ? " in a row" : "");
 }
@@ -155,15 +155,15 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
     buf_printf(to, "Each outage of %s lasts %s", json_get_text(comparison->settings, "lose"),
                json_get_text(comparison->settings, "for"));
     if (json_get_text(comparison->settings, "for_at_most") != NULL)
-        buf_printf(to, ", or up to %s while users have not recovered",
+        buf_printf(to, ", or up to %s if users have not recovered by then",
                    json_get_text(comparison->settings, "for_at_most"));
     if (repeat > 1)
         buf_printf(to, ", and its row shows the worst of %u runs", repeat);
     buf_printf(to, ".%s%s", links != NULL ? " " : "", links != NULL ? links : "");
     if (repeat == 1 && by_chance != NULL)
         buf_printf(to,
-                   " The outage `%s` fails requests at random, so its result varies. Add --repeat "
-                   "4 to run it several times.",
+                   " The outage `%s` fails requests at random, so its result varies. To run each "
+                   "outage four times, add --repeat 4.",
                    by_chance);
 }
 
@@ -203,7 +203,8 @@ static void add_functions(struct comparison *comparison, json_t *stacks)
         buf_append_u8(&text, '.');
         overview_add(&comparison->untested, "plain", "Not tested",
                      "Your functions' IAM permissions were not checked. Nor was their packaging: a "
-                     "library that is missing from your build may be found on this machine.");
+                     "function can use a library of this machine, and would fail on AWS if your "
+                     "build lacks that library.");
     }
     add_line(comparison, "Functions", &text);
     json_each_member(sentence, value, untested)
@@ -221,8 +222,9 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
     if (scenario->service.regions != 0 && scenario->service.zone == NULL)
         overview_add(
             &comparison->untested, "plain", "Not tested",
-            "Your own Route 53 records were not used, so a mistake in them goes unnoticed. "
-            "To test them, list their template under `tables`, and add --routing template.");
+            "Your own Route 53 records were not used, so a mistake in them goes unnoticed. To test "
+            "them, add the template that defines them to `tables` in tidemark.yaml, and run with "
+            "`--routing template`.");
     append_service(scenario, &text);
     add_line(comparison, "Service", &text);
     add_functions(comparison, plan->stacks);

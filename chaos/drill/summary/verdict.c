@@ -27,36 +27,62 @@ void comparison_deinit(struct comparison *comparison)
 
 /* ---- Remarks ---- */
 
-static void append_harms(const struct row *row, struct buf *to)
+static const char *const harm_texts[HARM_COUNT] = {
+    [HARM_DROPPED] = "that stored fewer items than usual",
+    [HARM_LOST] = "whose writes were lost for good",
+    [HARM_OVERWRITTEN] = "whose writes were overwritten from another Region",
+    [HARM_STRANDED] = "whose writes were stranded in the failed Region until it was back",
+    [HARM_DUPLICATED] = "that stored something twice"};
+
+/* Returns the worst row that has the harm, or NULL. */
+static const struct row *add_harm(struct comparison *comparison, enum harm harm)
 {
-    for (size_t doubtful = 0; doubtful < 2; doubtful++)
-        for (size_t harm = 0; harm < HARM_COUNT; harm++)
-            if (row->affected[harm][doubtful] > 0)
-                buf_printf(to, "%swrites of %s were %s%s", to->len > 0 ? ", and " : "",
-                           text_counted(row->affected[harm][doubtful], "operation").text,
-                           doubtful ? "perhaps " : "", affected_harms[harm]);
+    struct buf text cleanup(buf_deinit) = {0};
+    const struct row *worst = NULL;
+    buf_printf(&text, "Successful operations %s:", harm_texts[harm]);
+    rows_each(row, comparison->rows) {
+        const uint32_t *counts = row->affected[harm];
+        if (counts[false] + counts[true] == 0)
+            continue;
+        buf_printf(&text, "%s %s", worst != NULL ? "," : "", text_count(counts[false]).text);
+        if (counts[true] > 0)
+            buf_printf(&text, " to %s", text_count(counts[false] + counts[true]).text);
+        buf_printf(&text, " in `%s`", row->name);
+        worst = worst == NULL || row_is_worse(row, worst) ? row : worst;
+    }
+    buf_append_u8(&text, '.');
+    if (worst != NULL)
+        overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
+    return worst;
+}
+
+/* Whether the table shows another number of writes than the row has affected operations. */
+static bool differs_from_table(const struct row *row)
+{
+    const uint32_t unreplicated =
+        row->affected[HARM_LOST][false] + row->affected[HARM_STRANDED][false];
+    const uint32_t overwritten = row->affected[HARM_OVERWRITTEN][false];
+    return (unreplicated > 0 && unreplicated != row->lost.least) ||
+           (overwritten > 0 && overwritten != row->overwritten.least);
 }
 
 static void add_affected(struct comparison *comparison)
 {
-    struct buf text cleanup(buf_deinit) = {0};
     const struct row *worst = NULL;
-    buf_append_text(&text, "Some operations succeeded for the user, although something went wrong "
-                           "with their writes.");
-    rows_each(row, comparison->rows) {
-        struct buf harms cleanup(buf_deinit) = {0};
-        append_harms(row, &harms);
-        if (harms.len == 0)
-            continue;
-        buf_printf(&text, " In the outage %s, %s.", row->name, buf_text(&harms));
-        worst = worst == NULL || row_is_worse(row, worst) ? row : worst;
+    bool differs = false;
+    for (enum harm harm = 0; harm < HARM_COUNT; harm++) {
+        const struct row *row = add_harm(comparison, harm);
+        worst = row != NULL && (worst == NULL || row_is_worse(row, worst)) ? row : worst;
     }
     if (worst == NULL)
         return;
-    buf_printf(&text,
-               " Each outage's folder lists these operations, as in %s/" REPORT_AFFECTED_NAME ".",
-               worst->folder);
-    overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
+    rows_each(row, comparison->rows)
+        differs |= differs_from_table(row);
+    char *text cleanup(text_release) = text_new(
+        "%sEach outage's folder lists such operations, as in %s/" REPORT_AFFECTED_NAME ".",
+        differs ? "The table's figures differ, because it counts writes and not operations. " : "",
+        worst->folder);
+    overview_add(&comparison->remarks, "plain", "Affected", text);
 }
 
 json_t *comparison_object_under(json_t *object, const char *key)
@@ -66,12 +92,17 @@ json_t *comparison_object_under(json_t *object, const char *key)
     return json_object_get(object, key);
 }
 
+void comparison_append_names(json_t *names, struct buf *to)
+{
+    uint32_t index = 0;
+    json_each_member(name, ignored, names)
+        buf_printf(to, "%s`%s`", text_separator(index++, (uint32_t)json_object_size(names)), name);
+}
+
 static void append_names(json_t *names, struct buf *to)
 {
-    buf_printf(to, "%sIn the outage%s", to->len > 0 ? " " : "", plural(json_object_size(names)));
-    const size_t start = to->len;
-    json_each_member(name, ignored, names)
-        buf_printf(to, "%s %s", to->len > start ? "," : "", name);
+    buf_printf(to, "%sIn the outage%s ", to->len > 0 ? " " : "", plural(json_object_size(names)));
+    comparison_append_names(names, to);
 }
 
 /* `texts` has the names of the rows under each text. Of many notes, one stands for all. */
@@ -90,7 +121,7 @@ static void append_texts(json_t *texts, bool all, struct buf *to)
     append_names(everyone, to);
     buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
     if (json_object_size(everyone) > 1)
-        buf_printf(to, " (These figures are from the outage %s.)",
+        buf_printf(to, " (These figures are from the outage `%s`.)",
                    json_object_iter_key(json_object_iter(everyone)));
 }
 
@@ -135,8 +166,7 @@ static void add_unset_objectives(struct comparison *comparison)
                          strcmp(comparison->objectives[i].name, "RTO") == 0
                              ? "No RTO is set, so the drill only checked that users were served "
                                "again before each outage ended."
-                             : "No RPO is set, so the drill does not fail for writes that had not "
-                               "replicated.");
+                             : "No RPO is set, so lost or stranded writes do not fail the drill.");
 }
 
 void comparison_conclude(struct comparison *comparison, bool interrupted,
@@ -160,7 +190,7 @@ void comparison_conclude(struct comparison *comparison, bool interrupted,
     comparison_add_findings(comparison);
     buf_printf(&verdict, "%s%s of %s passed.",
                interrupted ? "The drill was interrupted. "
-               : refused   ? "A waiver is refused. "
+               : refused   ? "One of your waivers was refused. "
                            : "",
                text_count(passed).text, text_counted(comparison->rows.count, "outage").text);
     comparison->verdict = bytes_copy_text(&comparison->arena, buf_view(&verdict));

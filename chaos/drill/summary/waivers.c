@@ -43,12 +43,12 @@ static void add_waiver(struct comparison *comparison, const struct row_waiver *w
 {
     struct buf text cleanup(buf_deinit) = {0};
     json_t *outages = json_array();
-    buf_printf(&text, "%s covered ", waiver->text);
+    buf_printf(&text, "Your waiver %s excused ", waiver->text);
     rows_each(row, comparison->rows) {
         const char *covered = find_covered(row, waiver);
         if (covered == NULL)
             continue;
-        buf_printf(&text, "%s %s: %s", json_array_size(outages) == 0 ? "this. In" : " In",
+        buf_printf(&text, "%s `%s`: %s", json_array_size(outages) == 0 ? "this. In" : " In",
                    row->name, covered);
         json_array_append_new(outages, json_string(row->name));
     }

@@ -95,9 +95,10 @@ static void explain_check(struct summary *summary)
     else if (note_add(summary, NOTE_CAUSE_UNACKNOWLEDGED, unacknowledged, repeated) == NULL)
         add_lag(summary, METRIC_RPO_COUNT);
     for (size_t i = first; i < json_array_size(summary->notes); i++)
-        note_set_text(json_array_get(summary->notes, i), "advice",
-                      "Read your check's last lines, because only they tell why it failed. It can "
-                      "read the missing writes from the file $TIDEMARK_LOST.");
+        note_set_text(
+            json_array_get(summary->notes, i), "advice",
+            "Read your check's output to find the real cause. If your check should allow for "
+            "writes that the outage lost, it can read their list from the file $TIDEMARK_LOST.");
 }
 
 /* ---- A slow failover ---- */

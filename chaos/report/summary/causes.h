@@ -4,7 +4,7 @@
 
 /* Finds why a drill's run did not pass. A cause rests on what was measured, and never on the kind
  * of the outage, so a run without such evidence gets none. No cause changes a verdict.
- * docs/reference/drill-summary.md names the kinds, and docs/reference/notes.md has each code. */
+ * docs/reference/notes.md has each code. */
 
 #include "chaos/report/summary/summary.h"
 #include "chaos/scenario/hosted_zone.h"

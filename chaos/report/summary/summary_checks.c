@@ -10,15 +10,22 @@
 static const char *threshold_sentence(struct outcome *outcome, const struct outcome_expect *found)
 {
     const struct scenario_expect *expect = found->expect;
-    const char *subject = expect->metric == METRIC_FAILOVER
-                              ? outcome_text(outcome, "The RTO of %g s", expect->limit / 1e9)
-                              : outcome_text(outcome, "The threshold %s", note_label(found->note));
+    const bool of_rto = expect->metric == METRIC_FAILOVER;
+    const bool of_rpo = expect->table == NULL && (expect->metric == METRIC_RPO_TIME ||
+                                                  expect->metric == METRIC_STRANDED_TIME);
+    const char *subject = of_rto || of_rpo
+                              ? outcome_text(outcome, "%s of %s", of_rto ? "RTO" : "RPO",
+                                             facts_limit_text(expect->limit).text)
+                              : outcome_text(outcome, "threshold %s", note_label(found->note));
     if (found->result == THRESHOLD_UNKNOWN)
-        return outcome_text(outcome, "%s cannot be judged.", subject);
-    return scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL
-               ? outcome_text(outcome, "%s was missed.", subject)
-               : outcome_text(outcome, "%s was missed: the run measured %s.", subject,
-                              facts_range_text(expect->metric, found->range).text);
+        return outcome_text(outcome, "Tidemark cannot tell whether the %s was met.", subject);
+    if (scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL)
+        return outcome_text(outcome, "The %s was missed.", subject);
+    return outcome_text(outcome, "The %s was missed: %s %s%s.", subject,
+                        of_rto   ? "the failover took"
+                        : of_rpo ? "the oldest write that had not replicated was"
+                                 : "the run measured",
+                        facts_range_text(expect->metric, found->range).text, of_rpo ? " old" : "");
 }
 
 /* Thresholds and checkers have notes of their own. */

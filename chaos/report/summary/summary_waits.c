@@ -66,21 +66,30 @@ static const char *find_awaited_region(const struct outcome *outcome)
     return NULL;
 }
 
-/* Users who never left have only waited for the outage's end, so their time is no failover's. */
+/* Returns the length of an outage that ended before the users had recovered, although they had to;
+ * or 0. Their failover time would only repeat that length. */
+static uint64_t find_unrecovered_ns(const struct outcome *outcome, bool has_awaited)
+{
+    const struct failover_outage outage = outcome->worst_outage;
+    const struct disturbance *unrecovered = measure_find_unrecovered(outcome);
+    if (has_awaited && outage.conduct != FAILOVER_MOVED &&
+        outcome_has_threshold(outcome, METRIC_FAILED_OVER))
+        return outage.to_ns - outage.from_ns;
+    return outcome->scenario->workload.must_recover && unrecovered != NULL &&
+                   unrecovered->unserved_names != 0 && unrecovered->to_ns != RECOVERY_NEVER
+               ? unrecovered->to_ns - unrecovered->from_ns
+               : 0;
+}
+
 static void add_time(struct summary *summary, struct range time, bool has_awaited)
 {
-    const struct outcome *outcome = summary->outcome;
-    const struct failover_outage outage = outcome->worst_outage;
+    const uint64_t ns = find_unrecovered_ns(summary->outcome, has_awaited);
     json_t *note = note_add(summary, NOTE_FAILOVER, note_figure(METRIC_FAILOVER, time));
-    if (!has_awaited || outage.conduct == FAILOVER_MOVED ||
-        !outcome_has_threshold(outcome, METRIC_FAILED_OVER))
+    if (ns == 0)
         return;
     json_object_set_new(note, "stayed", json_true());
-    note_set_text(
-        note, "text",
-        text_phrase("none in %s",
-                    facts_text(METRIC_FAILOVER, (double)(outage.to_ns - outage.from_ns)).text)
-            .text);
+    json_object_set_new(note, "outage", note_duration(ns));
+    note_set_text(note, "text", facts_no_recovery(ns).text);
 }
 
 static void add_headline_of_operations(struct summary *summary, bool struck)

@@ -4,6 +4,7 @@
 
 import json
 import os
+import re
 import shutil
 import stat
 import subprocess
@@ -214,6 +215,8 @@ class MoreApplications(Application):
             self.assertGreater(figures[figure], 0)
             findings = json.loads((folder / "out/outages.json").read_text())["findings"]
             self.assertEqual("SendReceipt:twice" in findings[0]["accept"], figure == "handled_twice")
+            if figure == "handled_twice":  # the finding's two counts explain the figure
+                self.assertEqual(sum(map(int, re.findall(r"\b\d+\b", findings[0]["text"]))), figures[figure])
 
 
 if __name__ == "__main__":

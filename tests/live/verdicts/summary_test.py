@@ -151,6 +151,11 @@ class Causes(unittest.TestCase):
         note = self.only("outvoted", "cause_health_flaps", returns=0, in_a_row=5, checkers=15)
         self.assertAlmostEqual(note["failed"] / note["checks"], 0.55, delta=0.2)
 
+    def test_errors_that_end_only_with_the_outage_have_no_failover_time(self):
+        for name, outage in ("outvoted", "errors"), ("green", "hang"):
+            self.assertAlmostEqual(self.drills[name].note(outage, "failover", stayed=True)["outage"], 9, delta=0.5)
+        self.assertNotIn("stayed", self.drills["late"].note("crash", "failover"))
+
     def test_one_name_or_one_table_that_keeps_failing(self):
         note = self.only("one_route", "cause_name_failed", name="POST /carts", other="POST /orders", region=EUROPE)
         self.assertIn("503", note["error"])
@@ -247,7 +252,9 @@ class TwoMistakes(unittest.TestCase):
         self.assertEqual({name: [each[key] for key in ("result", "missed", "unknown", "outages")]
                           for name, each in self.drill.objectives.items()},
                          {"RTO": ["missed", 3, 0, 4], "RPO": ["met", 0, 0, 1]})
-        for row in self.drill.table["rows"]:
+        rows = {row["name"]: row for row in self.drill.table["rows"]}
+        self.assertEqual([name for name in rows if f"`{name}`" in self.drill.objectives["RPO"]["text"]], ["crash"])
+        for row in rows.values():
             failed = row["figures"]["failed_operations"]
             self.assertEqual(row["cells"].get("failed", "0").split()[0], f"{failed:,}")
 
@@ -322,7 +329,7 @@ class TwoMistakes(unittest.TestCase):
                         .map((name) => [name.textContent, name.nextElementSibling.innerText])"""):
                     if name in cells:
                         shared.add(name)
-                        self.assertEqual(*(re.findall(r"[\d.,]+|none|no errors", each) for each in (text, cells[name])))
+                        self.assertEqual(*(re.findall(r"[\d.,]+|no \w+", each) for each in (text, cells[name])))
                 self.assertNotRegex(browser.text("header"), r"failed_over|survived|user_outage|--failover")
             self.assertEqual(len(shared), 3, shared)
             self.assertEqual(set(re.findall(r"\d\d:\d\d:\d\d(....)", " ".join(texts))), {" UTC"})

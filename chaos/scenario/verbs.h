@@ -18,79 +18,99 @@
 #define SCENARIO_HOUR_NS (3600 * INT64_C(1000000000))
 #define SCENARIO_PARAM_MAP(PARAM)                                                                  \
     PARAM(REGION, "region", REGION, region, 0, 0, NULL, NULL,                                      \
-          "A Region, `all`, or `leader`: the Region that leads most partitions of strong tables")  \
-    PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL, "The Region that sends, or `all`")         \
-    PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL, "The Region that receives, or `all`")            \
+          "The Region to hit, or `all`. `leader` means the Region that leads most partitions of "  \
+          "your strong tables")                                                                    \
+    PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL,                                            \
+          "The Region that sends on the link, or `all`")                                           \
+    PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL,                                                  \
+          "The Region that receives on the link, or `all`")                                        \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
-          "one: only what `from` sends to `to`; both: also the way back")                          \
+          "With `one`, the fault hits only what `from` sends to `to`. With `both`, it hits both "  \
+          "directions")                                                                            \
     PARAM(DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                       \
-          "The delay of a message, a response, a call to the disk or store, an index, reads, "     \
-          "replication or a transaction's end")                                                    \
+          "How long the fault delays whatever it hits, such as 200ms")                             \
     PARAM(JITTER, "jitter", TIME, jitter_ns, 0, SCENARIO_HOUR_NS, NULL, "0ms",                     \
-          "How far a delay may vary; see `distribution`")                                          \
+          "How much the delay varies at random")                                                   \
     PARAM(DISTRIBUTION, "distribution", CHOICE, distribution, 0, 0, scenario_distributions,        \
           "uniform",                                                                               \
-          "How delays vary: uniformly within `jitter`, or with `jitter` as the deviation")         \
+          "With `uniform`, a delay varies by up to `jitter` either way. With normal, pareto or "   \
+          "paretonormal, `jitter` is the standard deviation")                                      \
     PARAM(RATE, "rate", BANDWIDTH, rate_bytes, 1, 0, NULL, "1MB/s",                                \
-          "Bytes a second, as in 10MB/s")                                                          \
+          "The bandwidth that is left, such as 10MB/s")                                            \
     PARAM(PERIOD, "period", TIME, period_ns, 1000000, SCENARIO_HOUR_NS, NULL, "1s",                \
-          "The time from the start of one repetition to the start of the next")                    \
+          "How often a repeating fault starts again, such as every 5s")                            \
     PARAM(PERCENT, "percent", PERCENT, share, 0, 0, NULL, "100",                                   \
           "The share of messages, calls or requests that are hit")                                 \
     PARAM(CORRELATION, "correlation", PERCENT, correlation, 0, 0, NULL, "0",                       \
-          "Makes the fault hit several messages in a row; their share stays at `percent`")         \
+          "A percentage that makes the fault hit messages in bursts. The overall share of hits "   \
+          "is still `percent`")                                                                    \
     PARAM(SHAPE, "shape", CHOICE, shape, 0, 0, scenario_shapes, "one",                             \
           "Which links a partition cuts: one, asymmetric, halves, bridge, majorities-ring, "       \
           "primaries or swizzle")                                                                  \
-    PARAM(                                                                                         \
-        HOW, "how", CHOICE, how, 0, 0, scenario_hows, "cut",                                       \
-        "cut: reset and refuse; blackhole: accept and stay silent; refuse: new connections only; " \
-        "reset: open ones once; stall: send a response's headers, and never its body")             \
+    PARAM(HOW, "how", CHOICE, how, 0, 0, scenario_hows, "cut",                                     \
+          "How connections fail. `cut` closes open ones and refuses new ones, and `blackhole` "    \
+          "lets them hang. `refuse` only refuses new ones, and `reset` only closes open ones. "    \
+          "`stall` sends a response's headers without its body")                                   \
     PARAM(SIGNAL, "signal", CHOICE, signal, 0, 0, scenario_signals, "KILL",                        \
-          "KILL, TERM, ABRT, INT, QUIT, SEGV")                                                     \
+          "The signal that ends the process: KILL, TERM, ABRT, INT, QUIT or SEGV")                 \
     PARAM(LOSE_UNSYNCED, "lose_unsynced", BOOL, lose_unsynced, 0, 0, NULL, "false",                \
-          "As at a power cut, drop what was written and not yet synced")                           \
+          "With true, the Region loses the data that it had not yet synced to disk, as in a "      \
+          "power cut")                                                                             \
     PARAM(DOWN, "down", TIME, down_ns, 1000000, SCENARIO_HOUR_NS, NULL, "1s",                      \
-          "How long each outage lasts. With a `period`, the default is half of that period")       \
+          "How long the Region or link stays down each time. For a repeating fault, the default "  \
+          "is half of its `period`")                                                               \
     PARAM(OFFSET, "offset", OFFSET, offset_ns, -SCENARIO_HOUR_NS * 8784, SCENARIO_HOUR_NS * 8784,  \
-          NULL, "0s", "How far the clock is ahead; behind when negative")                          \
+          NULL, "0s", "How far the clock is set ahead. A negative value sets it back")             \
     PARAM(PPM, "ppm", SIGNED, ppm, -500000, 500000, NULL, "0",                                     \
-          "Microseconds gained in each second; lost when negative")                                \
+          "How many microseconds the clock gains each second. A negative value makes it slow")     \
     PARAM(FILES, "files", CHOICE, files, 0, 0, scenario_files, "any",                              \
-          "LevelDB's log, its tables, its manifest, or any file of the Region")                    \
-    PARAM(CALLS, "calls", CHOICE, calls, 0, 0, scenario_calls, "any", "read, write, sync or any")  \
-    PARAM(FREE, "free", BYTES, free_bytes, 0, 0, NULL, "0", "The bytes that may still be written") \
+          "Which of the Region's LevelDB files a disk fault hits: log, tables, manifest or any")   \
+    PARAM(CALLS, "calls", CHOICE, calls, 0, 0, scenario_calls, "any",                              \
+          "Which calls to the disk are hit: read, write, sync or any")                             \
+    PARAM(FREE, "free", BYTES, free_bytes, 0, 0, NULL, "0",                                        \
+          "How many bytes can still be written before the disk is full")                           \
     PARAM(BITS, "bits", WHOLE, bits, 1, 1000000, NULL, "1",                                        \
           "The number of bits to flip, each in another place")                                     \
-    PARAM(SIZE, "size", BYTES, size, 1, 0, NULL, "4KiB", "The bytes to cut off the end")           \
+    PARAM(SIZE, "size", BYTES, size, 1, 0, NULL, "4KiB",                                           \
+          "How many bytes to cut off the end of the file")                                         \
     PARAM(TABLE, "table", TEXT, table, 1, 255, NULL, NULL,                                         \
-          "The table; where it is optional, all by default")                                       \
+          "The table to hit. If this key is optional and you leave it out, the fault hits all "    \
+          "tables")                                                                                \
     PARAM(OPERATIONS, "operations", TEXTS, operations, 1, 64, NULL, NULL,                          \
-          "Names of DynamoDB operations such as PutItem; all if none are named")                   \
+          "The DynamoDB operations to hit, such as PutItem. By default, the fault hits all")       \
     PARAM(ERROR, "error", TEXT, error, 1, 128, NULL, "InternalServerError",                        \
-          "The error's type as AWS names it")                                                      \
+          "The error to respond with, such as ThrottlingException")                                \
     PARAM(REASON, "reason", TEXT, reason, 1, 128, NULL, NULL,                                      \
-          "One of AWS's sixteen reasons, such as TableWriteKeyRangeThroughputExceeded")            \
-    PARAM(INDEX, "index", TEXT, index, 3, 255, NULL, NULL, "Only this global secondary index")     \
+          "The throttling reason in the response, such as TableWriteKeyRangeThroughputExceeded")   \
+    PARAM(INDEX, "index", TEXT, index, 3, 255, NULL, NULL,                                         \
+          "Limits the fault to this global secondary index")                                       \
     PARAM(KEY, "key", TEXT, key, 1, 512, NULL, NULL,                                               \
-          "Only this partition key of the table or the index; binary in base64")                   \
-    PARAM(FAULT, "fault", TEXT, fault, 1, 64, NULL, NULL, "The id of another fault")               \
+          "The value of a partition key of the table or the index. Write a binary key in base64")  \
+    PARAM(FAULT, "fault", TEXT, fault, 1, 64, NULL, NULL,                                          \
+          "The `id` of the fault that `undo` ends")                                                \
     PARAM(KIND, "kind", CHOICE, kind, 0, 0, scenario_kinds, NULL,                                  \
-          "What happens to the call; `tidemark help request` lists the kinds")                     \
-    PARAM(NTH, "nth", WHOLE, nth, 1, REQUEST_NTH_MAX, NULL, "1",                                   \
-          "Which matching call gets the fault; 1 is the next one")                                 \
-    PARAM(EVERY, "every", BOOL, every, 0, 0, NULL, "false", "Hit all matching calls")              \
+          "What the verb `request` does to a call, such as lost-answer. `tidemark help request` "  \
+          "lists the kinds")                                                                       \
+    PARAM(                                                                                         \
+        NTH, "nth", WHOLE, nth, 1, REQUEST_NTH_MAX, NULL, "1",                                     \
+        "Which of the matching calls gets the fault. 1 is the next call, and 2 the one after it")  \
+    PARAM(EVERY, "every", BOOL, every, 0, 0, NULL, "false",                                        \
+          "With true, all matching calls get the fault, and not just one")                         \
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
-          "0", "How many of the failed Region's last writes do not replicate")                     \
-    PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false", "The fault outlasts `tidemark reset`")    \
+          "0",                                                                                     \
+          "If the fault takes a Region down: how many of that Region's last writes do not "        \
+          "replicate")                                                                             \
+    PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false",                                           \
+          "With true, the fault stays active after `tidemark reset`")                              \
     PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL,                                  \
-          "A zone of the Region: a, b or c")                                                       \
+          "The Availability Zone to hit: a, b or c")                                               \
     PARAM(APPLIED, "applied", BOOL, applied, 0, 0, NULL, "false",                                  \
-          "Carry the request out, and then fail the whole call with a 5xx error")                  \
+          "With true, the request takes effect although the client gets a 5xx error")              \
     PARAM(FORM, "form", CHOICE, form, 0, 0, scenario_forms, "json",                                \
-          "json: DynamoDB's error; html: a 503 with a web page, as from a load balancer")          \
+          "With `json`, the client gets a DynamoDB error. With `html`, it gets a 503 with a web "  \
+          "page, as from a load balancer")                                                         \
     PARAM(ALTERNATE, "alternate", BOOL, alternate, 0, 0, NULL, "false",                            \
-          "With `applied`: carry out only the first write that is hit, the third, and so on")
+          "Together with `applied`, only every other failed write takes effect")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -177,19 +197,19 @@ struct scenario_phrase {
          EFFECT_HIT, "Resets the link's connections and refuses new ones",                         \
          .phrase = {"link ", " was cut", SEVERITY_CUT_OFF})                                        \
     VERB(LINK_BLACKHOLE, "link.blackhole", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION),          \
-         HEAL_ALL, EFFECT_HIT, "Accepts connections and delivers nothing",                         \
+         HEAL_ALL, EFFECT_HIT, "Keeps the link's connections open, but delivers no messages",      \
          .phrase = {"link ", " went silent", SEVERITY_CUT_OFF})                                    \
     VERB(LINK_RESET, "link.reset", REPEATS, LINKS, LINK_ENDS,                                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD), HEAL_ALL, EFFECT_HIT,                           \
-         "Resets the link's connections; new ones are let in")                                     \
+         "Resets the link's connections, but allows new ones")                                     \
     VERB(LINK_DELAY, "link.delay", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(DELAY),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, EFFECT_HIT, \
          "Adds to the link's delay", .phrase = {"link ", " was delayed", SEVERITY_OTHER})          \
     VERB(LINK_JITTER, "link.jitter", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(JITTER),                  \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, EFFECT_HIT,                     \
-         "Makes the delay uneven")                                                                 \
+         "Makes the link's delay vary at random")                                                  \
     VERB(LINK_BANDWIDTH, "link.bandwidth", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(RATE),              \
-         PARAM_BIT(DIRECTION), HEAL_ALL, EFFECT_HIT, "Limits the link's bytes a second")           \
+         PARAM_BIT(DIRECTION), HEAL_ALL, EFFECT_HIT, "Limits the link's bandwidth")                \
     VERB(LINK_FLAP, "link.flap", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERIOD),                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_HIT,                             \
          "Cuts the link for `down` at the start of each period")                                   \
@@ -201,7 +221,7 @@ struct scenario_phrase {
          "Delivers messages twice")                                                                \
     VERB(LINK_CORRUPT, "link.corrupt", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),               \
          PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_DETECTED,                 \
-         "Flips one bit of a message; the receiver must detect it and close the stream")           \
+         "Corrupts messages, so that the receiving Region closes the connection")                  \
     VERB(LINK_REORDER, "link.reorder", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),               \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DELAY) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_HIT,   \
          "Holds messages back for `delay`, so that later ones overtake them",                      \
@@ -212,7 +232,7 @@ struct scenario_phrase {
          .phrase = {"the network of ", " was split", SEVERITY_CUT_OFF})                            \
     VERB(REPLICATION_PAUSE, "replication.pause", HOLDS, REPLICATION, PARAM_BIT(REGION),            \
          PARAM_BIT(TABLE), HEAL_ALL, EFFECT_HIT,                                                   \
-         "Holds replication into and out of a Region, or of one table there; clients are served",  \
+         "Pauses replication to and from a Region, for all tables or for one",                     \
          .phrase = {"replication was paused for ", "", SEVERITY_CUT_OFF})                          \
     VERB(CLIENT_BLOCK, "client.block", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
          PARAM_BIT(HOW) | PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_HIT,                                \
@@ -224,7 +244,7 @@ struct scenario_phrase {
          .phrase = {"", " went down", SEVERITY_DOWN})                                              \
     VERB(PROCESS_START, "process.start", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
          EFFECT_RUNNING,                                                                           \
-         "Starts a killed Region on its data, and any others that the same fault killed",          \
+         "Restarts a killed Region with its data. Regions that the same fault killed restart too", \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(PROCESS_RESTART, "process.restart", ONCE, PROCESS, PARAM_BIT(REGION),                     \
          KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_RESTARTED | EFFECT_RUNNING,                  \
@@ -258,13 +278,16 @@ struct scenario_phrase {
          "Moves a Region's wall clock by `offset` from its present time")                          \
     VERB(CLOCK_STROBE, "clock.strobe", HOLDS, CLOCK,                                               \
          PARAM_BIT(REGION) | PARAM_BIT(OFFSET) | PARAM_BIT(PERIOD), 0, CLOCK_RESET,                \
-         EFFECT_CONFIRMED, "Moves the clock by the offset and back, half a period each")           \
+         EFFECT_CONFIRMED,                                                                         \
+         "Switches a Region's clock between the true time and `offset`, twice in each period")     \
     VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,    \
-         "Corrects a Region's clock, and any others that the same faults moved",                   \
+         "Sets a Region's clock to the true time, along with other clocks that the same faults "   \
+         "moved",                                                                                  \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
-         PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT, "No space is left (ENOSPC)",     \
-         .flags = VERB_STOPS_WRITES, .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})   \
+         PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,                                  \
+         "Makes writes to the disk fail for lack of space (ENOSPC)", .flags = VERB_STOPS_WRITES,   \
+         .phrase = {"disk space ran short in ", "", SEVERITY_OTHER})                               \
     VERB(DISK_SLOW, "disk.slow", HOLDS, DISK, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                \
          PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) |            \
              PARAM_BIT(ZONE),                                                                      \
@@ -284,7 +307,7 @@ struct scenario_phrase {
          "Cuts the end off a Region's newest file")                                                \
     VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
          PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, EFFECT_HIT,                            \
-         "Writes only half of the next write, and ends the process there",                         \
+         "Kills a Region halfway through its next write to the disk",                              \
          .flags = VERB_KILLS | VERB_STOPS_WRITES)                                                  \
     VERB(DISK_WIPE, "disk.wipe", HOLDS, DISK, PARAM_BIT(REGION), 0, PROCESS_START,                 \
          EFFECT_STOPPED | EFFECT_HIT, "Ends a Region's process and removes its data",              \
@@ -299,7 +322,7 @@ struct scenario_phrase {
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(ERROR) | PARAM_BIT(APPLIED) |      \
              PARAM_BIT(FORM) | PARAM_BIT(ALTERNATE),                                               \
          HEAL_ALL, EFFECT_HIT,                                                                     \
-         "Answers requests with an error; only with `applied` are they carried out",               \
+         "Responds to requests with an error. With `applied`, the requests still take effect",     \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \
          .phrase = {"", " began to answer with errors", SEVERITY_CUT_OFF})                         \
     VERB(API_THROTTLE, "api.throttle", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
@@ -311,10 +334,12 @@ struct scenario_phrase {
          HEAL_ALL, EFFECT_CONFIRMED, "Makes a Region's global secondary indexes lag by `delay`",   \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(STREAM_SPLIT, "stream.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,       \
-         HEAL_ALL, EFFECT_HIT, "Closes the open shards of the table's stream; each gets a child")  \
+         HEAL_ALL, EFFECT_HIT,                                                                     \
+         "Closes the open shards of the table's stream, and opens a child shard for each")         \
     VERB(RANGE_SPLIT, "range.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE),            \
          PARAM_BIT(KEY), HEAL_ALL, EFFECT_HIT,                                                     \
-         "Splits each key range of the table in half, or one range just before `key`")             \
+         "Splits each of the table's key ranges (partitions) in half. With `key`, splits only at " \
+         "that key")                                                                               \
     VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), \
          0, HEAL_ALL, EFFECT_CONFIRMED,                                                            \
          "Makes a Region's transactions lock their items for at least `delay`",                    \
@@ -329,14 +354,15 @@ struct scenario_phrase {
          .phrase = {"reads began to lag in ", "", SEVERITY_OTHER})                                 \
     VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
          EFFECT_CONFIRMED,                                                                         \
-         "Stops a zone; the key ranges that it leads stall until their lease ends",                \
+         "Stops an Availability Zone, so that some writes stall until another zone takes over",    \
          .flags = VERB_STOPS_PART, .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})       \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
          EFFECT_CONFIRMED,                                                                         \
          "Erases a zone's copy of the data, which the Region rebuilds from the other two")         \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          EFFECT_CONFIRMED,                                                                         \
-         "Fails calls that manage tables, and calls to tables whose routes are not cached",        \
+         "Fails calls such as DescribeTable, and calls to tables that the Region's request "       \
+         "routers have not cached",                                                                \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -357,22 +383,22 @@ struct scenario_phrase {
          .phrase = {"the PostgreSQL primary of ", " froze", SEVERITY_CUT_OFF})                     \
     VERB(REQUEST, "request", HOLDS, CLIENTS, PARAM_BIT(KIND),                                      \
          REQUEST_AIM | PARAM_BIT(UNREPLICATED) | PARAM_BIT(KEEP), HEAL_ALL, EFFECT_HIT,            \
-         "Injects a fault into single calls at the front door",                                    \
+         "Injects a fault, such as a lost response, into single DynamoDB calls",                   \
          .phrase = {"a fault was set for single calls to ", "", SEVERITY_OTHER})                   \
     VERB(SERVICE_KILL, "service.kill", HOLDS, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT, \
          "Kills a Region's instance of your service", .flags = VERB_REFUSES_CLIENTS,               \
          .phrase = {"the service in ", " was killed", SEVERITY_CUT_OFF})                           \
     VERB(ROUTE_OFF, "route.off", HOLDS, SERVICE, PARAM_BIT(REGION), 0, ROUTE_ON, EFFECT_HIT,       \
-         "Switches a Region's routing control off",                                                \
+         "Switches a Region's ARC routing control off, which moves its users away",                \
          .phrase = {"the routing control of ", " was switched off", SEVERITY_OTHER})               \
     VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,        \
-         "Switches a Region's routing control on", .flags = VERB_ENDS_OTHERS)                      \
+         "Switches a Region's ARC routing control on again", .flags = VERB_ENDS_OTHERS)            \
     VERB(KMS_DISABLE, "kms.disable", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE), 0,        \
          HEAL_ALL, EFFECT_CONFIRMED, "Treats the table as if its KMS key were disabled",           \
          .phrase = {"a table's KMS key was disabled in ", "", SEVERITY_CUT_OFF})                   \
     VERB(KINESIS_DUPLICATE, "kinesis.duplicate", HOLDS, ITEMS,                                     \
          PARAM_BIT(REGION) | PARAM_BIT(TABLE), PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_HIT,           \
-         "Repeats and swaps the table's Kinesis records",                                          \
+         "Repeats and reorders the table's Kinesis records",                                       \
          .phrase = {"the fault kinesis.duplicate was set in ", "", SEVERITY_OTHER})                \
     VERB(REGION_DISABLE, "region.disable", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,           \
          EFFECT_CONFIRMED,                                                                         \
@@ -381,7 +407,7 @@ struct scenario_phrase {
          .phrase = {"", " was disabled", SEVERITY_CUT_OFF})                                        \
     VERB(REPLICATION_LAG, "replication.lag", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),   \
          PARAM_BIT(TO) | PARAM_BIT(TABLE), HEAL_ALL, EFFECT_CONFIRMED,                             \
-         "Adds `delay` to the lag of a Region's writes to eventual tables; its links stay alive",  \
+         "Makes a Region's writes to eventual tables replicate `delay` later",                     \
          .flags = VERB_DELAY_IN_MS,                                                                \
          .phrase = {"replication from ", " was delayed", SEVERITY_OTHER})                          \
     VERB(API_DELAY, "api.delay", HOLDS, CLIENTS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
@@ -390,7 +416,8 @@ struct scenario_phrase {
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
          .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
     VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
-         "Closes and refuses connections to a Region; in a sandbox, its names do not resolve",     \
+         "Makes DNS lookups of a Region fail in the sandbox, and closes and refuses connections "  \
+         "to it",                                                                                  \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"DNS failed for ", "", SEVERITY_CUT_OFF})                                      \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, EFFECT_ENDED,                  \

@@ -173,7 +173,7 @@ void check_take_harm(struct check_finding *finding, enum harm harm, const char *
             (struct check_problem){
                 doubtful ? CHECK_UNKNOWN : CHECK_FAILED, subject, count,
                 outcome_text(
-                    outcome, "%s%s named `%s` %s.%s%s", doubtful ? "Perhaps " : "",
+                    outcome, "%s%s named \"%s\" %s.%s%s", doubtful ? "Perhaps " : "",
                     text_counted(count, of_journeys ? "journey" : "successful operation").text,
                     subject, harm_text, *story != 0 ? " " : "", story),
                 advice, .metric = SCENARIO_METRIC_COUNT});

@@ -39,7 +39,7 @@ static void add_problem(struct check_finding *finding, struct wrong_journeys wro
     const char *error = operation_texts_get(&log->errors, wrong.example->error);
     check_add(finding, (struct check_problem){
                            CHECK_FAILED, name, wrong.count,
-                           outcome_text(outcome, "In %s named `%s`, %s. %s",
+                           outcome_text(outcome, "In %s named \"%s\", %s. %s",
                                         text_counted(wrong.count, "journey").text, name,
                                         error != NULL ? error : "a step failed", story.text),
                            cause->advice, .metric = SCENARIO_METRIC_COUNT, .cause = cause->code});

@@ -87,7 +87,7 @@ json_t *compare_read_summary(const char *folder, struct buf *error);
 /* Gives a drill's comparison its verdict, and all that stands below its table. */
 void comparison_conclude(struct comparison *comparison, bool interrupted,
                          struct row_waivers waivers);
-/* Appends the keys of the object as "`crash`, `hang` and `dns`". */
+/* Appends the keys of the object as a list of quoted names, with "and". */
 void comparison_append_names(json_t *names, struct buf *to);
 /* Returns the object under this key, which it adds if needed. */
 json_t *comparison_object_under(json_t *object, const char *key);

@@ -84,7 +84,7 @@ static void write_texts(struct comparison *comparison, struct finding *finding)
         buf_printf(&names, "%s%s", name_at > 0 ? ", " : "", json_string_value(name));
     buf_append_text(&text, finding->problem->text);
     if (json_array_size(finding->outages) > 1 && !is_told_alike(comparison->rows, finding->problem))
-        buf_printf(&text, " (These figures are from the outage `%s`.)", finding->row->name);
+        buf_printf(&text, " (These figures are from the outage \"%s\".)", finding->row->name);
     finding->accept = comparison_waiver_line(comparison, finding->problem);
     finding->names = bytes_copy_text(&comparison->arena, buf_view(&names));
     finding->text = bytes_copy_text(&comparison->arena, buf_view(&text));

@@ -100,10 +100,10 @@ static void append_worst_time(struct worst worst, struct buf *to)
     if (worst.stayed != NULL)
         buf_printf(
             to,
-            " In `%s`, operations were still failing or hanging when the outage ended after %s.",
+            " In \"%s\", operations were still failing or hanging when the outage ended after %s.",
             worst.stayed->name, facts_outage_text(worst.stayed->stayed_ns).text);
     else if (shown != NULL && size_of(time) > 0)
-        buf_printf(to, " The longest %sfailover took %s, in `%s`.", worst.open ? "measured " : "",
+        buf_printf(to, " The longest %sfailover took %s, in \"%s\".", worst.open ? "measured " : "",
                    facts_range_text(METRIC_FAILOVER, time).text, shown->name);
 }
 
@@ -114,7 +114,7 @@ static void append_routing(const json_t *settings, struct buf *to)
     if (json_get_text(settings, "routing") != NULL)
         buf_printf(to, " Users were routed by %s.",
                    json_has_text(settings, "routing", "quick")
-                       ? "the preset `quick`, which is much faster than real DNS"
+                       ? "the preset \"quick\", which is much faster than real DNS"
                    : json_has_text(settings, "routing", "route53") ? "Route 53's usual settings"
                                                                    : "your own Route 53 records");
     if (delay != NULL)
@@ -132,10 +132,10 @@ static void append_worst_loss(struct worst worst, struct buf *to)
     if (own->count.most == 0)
         buf_append_text(to, " No write was lost or stranded.");
     else if (own->count.least == 0)
-        buf_printf(to, " In `%s`, the number of lost or stranded writes is %s.", worst.run->name,
+        buf_printf(to, " In \"%s\", the number of lost or stranded writes is %s.", worst.run->name,
                    count.text);
     else
-        buf_printf(to, " In `%s`, %s write%s had not replicated, and the oldest was %s old.",
+        buf_printf(to, " In \"%s\", %s write%s had not replicated, and the oldest was %s old.",
                    worst.run->name, count.text, own->count.most == 1 ? "" : "s", age.text);
     if (worst.lag_ns != 0)
         buf_printf(to, " This assumes a replication lag of %s.",
@@ -171,7 +171,7 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
     /* Leave out figures that are within the objective, because they would seem to contradict it. */
     const char *reason = worst.run != NULL ? worst.run->objectives[kind].reason : NULL;
     if (reason != NULL && worst.stayed == NULL)
-        buf_printf(&text, " In `%s`: %s", worst.run->name, reason);
+        buf_printf(&text, " In \"%s\": %s", worst.run->name, reason);
     else if (kind == OBJECTIVE_RTO)
         append_worst_time(worst, &text);
     else

@@ -53,12 +53,12 @@ static void put_link(struct page *page, const char *url, const char *name)
 static void put_row(struct page *page, struct rows rows, const struct row *row, const char *base)
 {
     struct buf url cleanup(buf_deinit) = {0}, scratch cleanup(buf_deinit) = {0};
-    page_put(page, "<tr><th scope=\"row\">");
+    page_put(page, "<tr><th scope=\"row\"><span>");
     if (comparison_link(row, base, &url))
         put_link(page, buf_text(&url), row->name);
     else
         page_put(page, "%s", row->name);
-    page_put(page, " <span class=\"muted\">%s</span></th>", row->about);
+    page_put(page, "</span> <span class=\"muted\">%s</span></th>", row->about);
     comparison_each_column(column, rows)
         if (column->is_result)
             page_put(page, "<td class=\"nowrap %s\"><b>%s</b></td>",
@@ -92,13 +92,13 @@ static void put_table(struct page *page, const char *label, struct rows rows, co
 
 static void put_legend(struct page *page, const struct comparison *comparison)
 {
-    page_put(page,
-             "<p class=\"muted legend\">Failover (RTO): the time until users were served again, or "
-             "the longest wait of one user if that is longer. Lost or stranded (RPO): the writes "
-             "that had not replicated when the Region died. They are stranded until it is back, or "
-             "lost if its data is destroyed. Overwritten: the writes that lost a conflict between "
-             "Regions. %s Timeline: ",
-             comparison->footnote != NULL ? comparison->footnote : "");
+    page_put(
+        page,
+        "<p class=\"muted legend\">RTO (recovery time objective): how long users may be "
+        "without service. RPO (recovery point objective): how many of a dead Region's writes "
+        "may be unreplicated, or how old. They are stranded until it is back, or lost with its "
+        "data. Overwritten: discarded in a conflict between Regions. %s Timeline: ",
+        comparison->footnote != NULL ? comparison->footnote : "");
     page_steps_legend(page);
     page_legend(page, "outage", "outage");
     page_put(page, "<span class=\"key\"><b>|</b> RTO</span></p>\n");

@@ -126,7 +126,7 @@ static void append_routing(const struct scenario *scenario, struct buf *to)
     const struct service_settings *service = &scenario->service;
     if (service->regions == 0)
         return;
-    buf_printf(to, "The routing policy is `%s`, and the DNS TTL is %g s. ",
+    buf_printf(to, "The routing policy is \"%s\", and the DNS TTL is %g s. ",
                service_policy_name(service->policy), (double)service->ttl_ns / 1e9);
     if (service->stragglers > 0)
         buf_printf(to, "%g %% of the users move %g s later. ", service->stragglers * 100,
@@ -162,7 +162,7 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
     buf_printf(to, ".%s%s", links != NULL ? " " : "", links != NULL ? links : "");
     if (repeat == 1 && by_chance != NULL)
         buf_printf(to,
-                   " The outage `%s` fails requests at random, so its result varies. To run each "
+                   " The outage \"%s\" fails requests at random, so its result varies. To run each "
                    "outage four times, add --repeat 4.",
                    by_chance);
 }

@@ -47,7 +47,7 @@ static const struct row *add_harm(struct comparison *comparison, enum harm harm)
         buf_printf(&text, "%s %s", worst != NULL ? "," : "", text_count(counts[false]).text);
         if (counts[true] > 0)
             buf_printf(&text, " to %s", text_count(counts[false] + counts[true]).text);
-        buf_printf(&text, " in `%s`", row->name);
+        buf_printf(&text, " in \"%s\"", row->name);
         worst = worst == NULL || row_is_worse(row, worst) ? row : worst;
     }
     buf_append_u8(&text, '.');
@@ -96,7 +96,8 @@ void comparison_append_names(json_t *names, struct buf *to)
 {
     uint32_t index = 0;
     json_each_member(name, ignored, names)
-        buf_printf(to, "%s`%s`", text_separator(index++, (uint32_t)json_object_size(names)), name);
+        buf_printf(to, "%s\"%s\"", text_separator(index++, (uint32_t)json_object_size(names)),
+                   name);
 }
 
 static void append_names(json_t *names, struct buf *to)
@@ -121,7 +122,7 @@ static void append_texts(json_t *texts, bool all, struct buf *to)
     append_names(everyone, to);
     buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
     if (json_object_size(everyone) > 1)
-        buf_printf(to, " (These figures are from the outage `%s`.)",
+        buf_printf(to, " (These figures are from the outage \"%s\".)",
                    json_object_iter_key(json_object_iter(everyone)));
 }
 

@@ -48,7 +48,7 @@ static void add_waiver(struct comparison *comparison, const struct row_waiver *w
         const char *covered = find_covered(row, waiver);
         if (covered == NULL)
             continue;
-        buf_printf(&text, "%s `%s`: %s", json_array_size(outages) == 0 ? "this. In" : " In",
+        buf_printf(&text, "%s \"%s\": %s", json_array_size(outages) == 0 ? "this. In" : " In",
                    row->name, covered);
         json_array_append_new(outages, json_string(row->name));
     }

@@ -93,7 +93,7 @@ def lost_orders(folder, seed):
     expect.assertEqual({(line["harm"], line["doubtful"]) for line in run.affected}, {("lost", False)})
     notes.one(run.report, "operations_lost", count=len(run.affected))
     expect.assertEqual(run.row()["affected"], {"lost": len(run.affected)})
-    expect.assertRegex(" ".join(run.summary.split()), rf"\b{len(run.affected)} \w+ `destroyed`")
+    expect.assertRegex(" ".join(run.summary.split()), rf'\b{len(run.affected)} \w+ "destroyed"')
     for write in json_lines(run.out / "lost.ndjson"):
         if write["table"] == "orders":
             expect.assertEqual(write["operation_ids"], [write["key"]["id"]["S"]])

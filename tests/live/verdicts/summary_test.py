@@ -253,7 +253,7 @@ class TwoMistakes(unittest.TestCase):
                           for name, each in self.drill.objectives.items()},
                          {"RTO": ["missed", 3, 0, 4], "RPO": ["met", 0, 0, 1]})
         rows = {row["name"]: row for row in self.drill.table["rows"]}
-        self.assertEqual([name for name in rows if f"`{name}`" in self.drill.objectives["RPO"]["text"]], ["crash"])
+        self.assertEqual([name for name in rows if f'"{name}"' in self.drill.objectives["RPO"]["text"]], ["crash"])
         for row in rows.values():
             failed = row["figures"]["failed_operations"]
             self.assertEqual(row["cells"].get("failed", "0").split()[0], f"{failed:,}")
@@ -295,6 +295,8 @@ class TwoMistakes(unittest.TestCase):
                          self.drill.table["findings"][0]["advice"],
                          *(each["text"] for each in self.drill.objectives.values())):
                 self.assertIn(fact, shown)
+            self.assertEqual(browser.run("""return [...document.querySelectorAll(".outages tbody th")]
+                .filter((cell) => cell.scrollWidth > cell.clientWidth).length"""), 0)
             self.look(browser, "summary")
 
     @unittest.skipIf(MISSING, f"no browser to test with: {MISSING} is not installed")

@@ -18,8 +18,8 @@
 #define SCENARIO_HOUR_NS (3600 * INT64_C(1000000000))
 #define SCENARIO_PARAM_MAP(PARAM)                                                                  \
     PARAM(REGION, "region", REGION, region, 0, 0, NULL, NULL,                                      \
-          "The Region to hit, or `all`. `leader` means the Region that leads most partitions of "  \
-          "your strong tables")                                                                    \
+          "The Region to hit, or `all`. With strong tables, `leader` picks the Region that "       \
+          "coordinates the writes of the most partitions")                                         \
     PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL,                                            \
           "The Region that sends on the link, or `all`")                                           \
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL,                                                  \
@@ -42,11 +42,11 @@
     PARAM(PERCENT, "percent", PERCENT, share, 0, 0, NULL, "100",                                   \
           "The share of messages, calls or requests that are hit")                                 \
     PARAM(CORRELATION, "correlation", PERCENT, correlation, 0, 0, NULL, "0",                       \
-          "A percentage that makes the fault hit messages in bursts. The overall share of hits "   \
-          "is still `percent`")                                                                    \
+          "The higher this percentage, the more the affected messages come in bursts. Their "      \
+          "overall share is still `percent`")                                                      \
     PARAM(SHAPE, "shape", CHOICE, shape, 0, 0, scenario_shapes, "one",                             \
-          "Which links a partition cuts: one, asymmetric, halves, bridge, majorities-ring, "       \
-          "primaries or swizzle")                                                                  \
+          "Which links between Regions the verb `partition` cuts: one, asymmetric, halves, "       \
+          "bridge, majorities-ring, primaries or swizzle")                                         \
     PARAM(HOW, "how", CHOICE, how, 0, 0, scenario_hows, "cut",                                     \
           "How connections fail. `cut` closes open ones and refuses new ones, and `blackhole` "    \
           "lets them hang. `refuse` only refuses new ones, and `reset` only closes open ones. "    \
@@ -85,7 +85,8 @@
     PARAM(INDEX, "index", TEXT, index, 3, 255, NULL, NULL,                                         \
           "Limits the fault to this global secondary index")                                       \
     PARAM(KEY, "key", TEXT, key, 1, 512, NULL, NULL,                                               \
-          "The value of a partition key of the table or the index. Write a binary key in base64")  \
+          "The partition key value to throttle, or to split a key range at. Write a binary value " \
+          "in base64")                                                                             \
     PARAM(FAULT, "fault", TEXT, fault, 1, 64, NULL, NULL,                                          \
           "The `id` of the fault that `undo` ends")                                                \
     PARAM(KIND, "kind", CHOICE, kind, 0, 0, scenario_kinds, NULL,                                  \
@@ -98,8 +99,8 @@
           "With true, all matching calls get the fault, and not just one")                         \
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
           "0",                                                                                     \
-          "If the fault takes a Region down: how many of that Region's last writes do not "        \
-          "replicate")                                                                             \
+          "For a `kind` that takes a Region down, such as region-outage: how many of the "         \
+          "Region's last writes have not replicated when it fails")                                \
     PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false",                                           \
           "With true, the fault stays active after `tidemark reset`")                              \
     PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL,                                  \
@@ -110,7 +111,8 @@
           "With `json`, the client gets a DynamoDB error. With `html`, it gets a 503 with a web "  \
           "page, as from a load balancer")                                                         \
     PARAM(ALTERNATE, "alternate", BOOL, alternate, 0, 0, NULL, "false",                            \
-          "Together with `applied`, only every other failed write takes effect")
+          "With true, only every second write that gets the error takes effect. This needs "       \
+          "`applied: true`")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -194,14 +196,14 @@ struct scenario_phrase {
  */
 #define SCENARIO_VERB_MAP(VERB)                                                                    \
     VERB(LINK_CUT, "link.cut", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION), HEAL_ALL,            \
-         EFFECT_HIT, "Resets the link's connections and refuses new ones",                         \
+         EFFECT_HIT, "Breaks the connections from one Region to another, and refuses new ones",    \
          .phrase = {"link ", " was cut", SEVERITY_CUT_OFF})                                        \
     VERB(LINK_BLACKHOLE, "link.blackhole", HOLDS, LINKS, LINK_ENDS, PARAM_BIT(DIRECTION),          \
          HEAL_ALL, EFFECT_HIT, "Keeps the link's connections open, but delivers no messages",      \
          .phrase = {"link ", " went silent", SEVERITY_CUT_OFF})                                    \
     VERB(LINK_RESET, "link.reset", REPEATS, LINKS, LINK_ENDS,                                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(PERIOD), HEAL_ALL, EFFECT_HIT,                           \
-         "Resets the link's connections, but allows new ones")                                     \
+         "Breaks the link's open connections, but allows new ones")                                \
     VERB(LINK_DELAY, "link.delay", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(DELAY),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(JITTER) | PARAM_BIT(DISTRIBUTION), HEAL_ALL, EFFECT_HIT, \
          "Adds to the link's delay", .phrase = {"link ", " was delayed", SEVERITY_OTHER})          \
@@ -212,7 +214,7 @@ struct scenario_phrase {
          PARAM_BIT(DIRECTION), HEAL_ALL, EFFECT_HIT, "Limits the link's bandwidth")                \
     VERB(LINK_FLAP, "link.flap", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERIOD),                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_HIT,                             \
-         "Cuts the link for `down` at the start of each period")                                   \
+         "Cuts the link once every `period`, each time for the duration `down`")                   \
     VERB(LINK_LOSS, "link.loss", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_HIT, "Drops messages",    \
          .phrase = {"link ", " began to drop messages", SEVERITY_OTHER})                           \
@@ -244,16 +246,18 @@ struct scenario_phrase {
          .phrase = {"", " went down", SEVERITY_DOWN})                                              \
     VERB(PROCESS_START, "process.start", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
          EFFECT_RUNNING,                                                                           \
-         "Restarts a killed Region with its data. Regions that the same fault killed restart too", \
+         "Restarts a killed Region with its data. If one fault killed several Regions, they all "  \
+         "restart",                                                                                \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(PROCESS_RESTART, "process.restart", ONCE, PROCESS, PARAM_BIT(REGION),                     \
          KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_RESTARTED | EFFECT_RUNNING,                  \
-         "Ends a Region's process and starts it after `down`", .flags = VERB_KILLS,                \
-         .phrase = {"", " went down for a restart", SEVERITY_DOWN})                                \
+         "Ends a Region's process, waits for the duration `down`, and starts it again",            \
+         .flags = VERB_KILLS, .phrase = {"", " went down for a restart", SEVERITY_DOWN})           \
     VERB(PROCESS_RESTART_LOOP, "process.restart-loop", HOLDS, PROCESS,                             \
          PARAM_BIT(REGION) | PARAM_BIT(PERIOD), KILL_HOW | PARAM_BIT(DOWN), PROCESS_START,         \
          EFFECT_RESTARTED,                                                                         \
-         "Ends a Region's process at the start of each period, and starts it after `down`",        \
+         "Ends a Region's process once every `period`, and starts it again after the duration "    \
+         "`down`",                                                                                 \
          .flags = VERB_KILLS,                                                                      \
          .phrase = {"", " began to restart again and again", SEVERITY_CUT_OFF})                    \
     VERB(PROCESS_PAUSE, "process.pause", HOLDS, PROCESS, PARAM_BIT(REGION), 0, PROCESS_RESUME,     \
@@ -261,15 +265,16 @@ struct scenario_phrase {
          .phrase = {"", " froze", SEVERITY_CUT_OFF})                                               \
     VERB(PROCESS_HICCUP, "process.hiccup", HOLDS, PROCESS, PARAM_BIT(REGION) | PARAM_BIT(PERIOD),  \
          PARAM_BIT(DOWN), PROCESS_RESUME, EFFECT_STOPPED,                                          \
-         "Freezes a Region's process for `down` at the start of each period (SIGSTOP)",            \
+         "Freezes a Region's process (SIGSTOP) once every `period`, each time for the duration "   \
+         "`down`",                                                                                 \
          .flags = VERB_PAUSES, .phrase = {"", " began to freeze again and again", SEVERITY_OTHER}) \
     VERB(PROCESS_RESUME, "process.resume", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
          EFFECT_RUNNING,                                                                           \
-         "Resumes a paused Region (SIGCONT), and any others that the same fault paused",           \
+         "Resumes a frozen Region (SIGCONT). If one fault froze several Regions, they all resume", \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(CLOCK_OFFSET, "clock.offset", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,     \
          CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
-         "Sets a Region's wall clock `offset` away from the true time",                            \
+         "Sets a Region's wall clock to the true time plus `offset`",                              \
          .phrase = {"the clock was set wrong in ", "", SEVERITY_OTHER})                            \
     VERB(CLOCK_RATE, "clock.rate", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(PPM), 0,            \
          CLOCK_RESET, EFFECT_CONFIRMED, "Lets a Region's wall clock run fast or slow")             \
@@ -279,10 +284,10 @@ struct scenario_phrase {
     VERB(CLOCK_STROBE, "clock.strobe", HOLDS, CLOCK,                                               \
          PARAM_BIT(REGION) | PARAM_BIT(OFFSET) | PARAM_BIT(PERIOD), 0, CLOCK_RESET,                \
          EFFECT_CONFIRMED,                                                                         \
-         "Switches a Region's clock between the true time and `offset`, twice in each period")     \
+         "Makes a Region's clock jump by `offset` and back again, once every `period`")            \
     VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,    \
-         "Sets a Region's clock to the true time, along with other clocks that the same faults "   \
-         "moved",                                                                                  \
+         "Sets a Region's clock to the true time. If one fault moved several Regions' clocks, "    \
+         "they are all put back",                                                                  \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
          PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,                                  \
@@ -361,8 +366,8 @@ struct scenario_phrase {
          "Erases a zone's copy of the data, which the Region rebuilds from the other two")         \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          EFFECT_CONFIRMED,                                                                         \
-         "Fails calls such as DescribeTable, and calls to tables that the Region's request "       \
-         "routers have not cached",                                                                \
+         "Stops a Region's metadata service. Calls such as DescribeTable fail, and so do "         \
+         "requests for tables that clients have not yet used in that Region",                      \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -416,12 +421,12 @@ struct scenario_phrase {
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
          .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
     VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
-         "Makes DNS lookups of a Region fail in the sandbox, and closes and refuses connections "  \
-         "to it",                                                                                  \
+         "Cuts clients off from a Region: open connections close, and new ones are refused. In "   \
+         "the sandbox, DNS lookups of the Region fail too",                                        \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"DNS failed for ", "", SEVERITY_CUT_OFF})                                      \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, EFFECT_ENDED,                  \
-         "Ends the fault that has this id", .flags = VERB_ENDS_OTHERS)                             \
+         "Ends the earlier fault whose `id` you give in `fault`", .flags = VERB_ENDS_OTHERS)       \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, 0, "Ends all faults",                 \
          .flags = VERB_ENDS_OTHERS)
 

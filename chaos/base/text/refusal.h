@@ -15,33 +15,63 @@
 #define REFUSAL_MAP(X)                                                                             \
     X(BAD_VALUE, 400, "A value, a parameter or the body is not what was expected.")                \
     X(CONFLICTING_OPTIONS, 400, "Two options exclude each other, or one needs another.")           \
-    X(BAD_FILE, 400, "A file other than the cluster's cannot be read, or has a mistake.")          \
-    X(TOO_MANY, 400, "More is asked for than a limit allows.")                                     \
-    X(FOREIGN_REQUEST, 403, "The request may come from a foreign web page or host name.")          \
-    X(UPSTREAM_NOT_ALLOWED, 403, "A proxy may lead only to the cluster or to an allowed port.")    \
-    X(LINK_IS_FIXED, 403, "A link of the cluster cannot be deleted or moved.")                     \
+    X(BAD_FILE, 400,                                                                               \
+      "An input file, such as a template, cannot be read or has a mistake. A mistake in the "      \
+      "cluster's configuration file gives `bad_setting` instead.")                                 \
+    X(TOO_MANY, 400, "The request exceeds a limit, such as the number of thresholds in a report.") \
+    X(FOREIGN_REQUEST, 403,                                                                        \
+      "The request seems to come from another site's web page, or calls the cluster by a host "    \
+      "name that `up --allow-host` does not list.")                                                \
+    X(UPSTREAM_NOT_ALLOWED, 403,                                                                   \
+      "The `upstream` of a Toxiproxy proxy is neither a port of the cluster nor one that `up "     \
+      "--allow-port` lists.")                                                                      \
+    X(LINK_IS_FIXED, 403,                                                                          \
+      "This Toxiproxy proxy is the link between two Regions, so you cannot delete it or change "   \
+      "its addresses.")                                                                            \
     X(NO_SUCH_ROUTE, 404, "The control API has no such path.")                                     \
-    X(NO_SUCH_REGION, 404, "The path or `--lose` names no Region of the cluster.")                 \
+    X(NO_SUCH_REGION, 404,                                                                         \
+      "The Region in the request, or in `drill --lose`, is not in the cluster.")                   \
     X(NO_SUCH_TABLE, 404, "There is no such table, index or stream.")                              \
-    X(NOT_FOUND, 404, "There is no such run, fault, proxy or toxic.")                              \
+    X(NOT_FOUND, 404, "There is no such saved run, fault, Toxiproxy proxy or toxic.")              \
     X(WRONG_METHOD, 405, "The path does not take this method.")                                    \
-    X(ALREADY_EXISTS, 409, "A proxy or a toxic has this name.")                                    \
-    X(BUSY, 409, "Other work is under way. Ask again when it has ended.")                          \
-    X(IN_A_RUN, 409, "The cluster belongs to a run, whose scenario alone may do this.")            \
+    X(ALREADY_EXISTS, 409, "A Toxiproxy proxy or toxic already has this name.")                    \
+    X(BUSY, 409,                                                                                   \
+      "The cluster is busy, for example with `tidemark heal` or with loading tables. Try again "   \
+      "later.")                                                                                    \
+    X(IN_A_RUN, 409,                                                                               \
+      "A drill or a scenario controls this cluster, so you cannot, for example, stop, reset or "   \
+      "heal it.")                                                                                  \
     X(LIMIT_REACHED, 409, "The cluster has too many faults or Regions for this.")                  \
-    X(NO_SERVICE, 409, "This needs a service, and there is none.")                                 \
-    X(NOT_ENABLED, 409, "The cluster was started without what this needs.")                        \
-    X(NOT_BEGUN, 409, "The search or the run has not got so far.")                                 \
+    X(NO_SERVICE, 409,                                                                             \
+      "The command needs your service, but none was started with `--service`, or none runs in "    \
+      "that Region.")                                                                              \
+    X(NOT_ENABLED, 409,                                                                            \
+      "The cluster was started without an option that the request needs, such as `--dax` or "      \
+      "`--allow-reset`.")                                                                          \
+    X(NOT_BEGUN, 409,                                                                              \
+      "The request comes too early. For example, it asks for the result of a test run that has "   \
+      "not ended.")                                                                                \
     X(REGION_NOT_RUNNING, 409, "The Region is dead, paused or starting.")                          \
-    X(ROUTING_CONTROL, 409, "The safety rule or a fault holds the routing control.")               \
-    X(NO_EFFECT, 409, "The fault could not begin, or hit nothing.")                                \
-    X(SUPERSEDED, 409, "A later request has taken the place of this one.")                         \
-    X(WRONG_STATE, 409, "The state of a Region, a table or its home rules forbids this.")          \
-    X(CURSOR_EXPIRED, 410, "The rest of a listing is gone. Begin again.")                          \
+    X(ROUTING_CONTROL, 409,                                                                        \
+      "You cannot switch this ARC routing control: a safety rule forbids it, or the fault "        \
+      "`route.off` keeps it off.")                                                                 \
+    X(NO_EFFECT, 409, "The fault could not be injected, or had no effect.")                        \
+    X(SUPERSEDED, 409,                                                                             \
+      "Only one client can wait for this at a time, and a later one has taken over, such as a "    \
+      "second `tidemark access watch`.")                                                           \
+    X(WRONG_STATE, 409,                                                                            \
+      "The request is not possible in the current state of the Region, the table or its [home "    \
+      "rules](home-rules.md). The message says why.")                                              \
+    X(CURSOR_EXPIRED, 410,                                                                         \
+      "The cursor for the next page of a list has expired, or was already used. Start again "      \
+      "from the first page.")                                                                      \
     X(BODY_TOO_LARGE, 413, "The body is larger than the route allows.")                            \
-    X(ASSERTION_FAILED, 417, "The result of `assert=true` is incomplete, unknown or wrong.")       \
-    X(FAILED, 500, "The work was begun, and has failed.")                                          \
-    X(REGION_REFUSED, 500, "A Region has refused, with a status of its own.")                      \
+    X(ASSERTION_FAILED, 417,                                                                       \
+      "The request has `assert=true`, and your test should fail, for example because a "           \
+      "threshold is not met or the result is incomplete.")                                         \
+    X(FAILED, 500,                                                                                 \
+      "Tidemark accepted the request, but could not complete it. The message says why.")           \
+    X(REGION_REFUSED, 500, "The control API passed the request on to a Region, which refused it.") \
     X(SERVICE_FAILED, 500, "An instance of the service ended, or did not respond in time.")        \
     X(STARTING, 503, "The cluster is not ready yet.")                                              \
     X(INTERRUPTED, 503, "The cluster is stopping, or is being reset.")                             \
@@ -49,16 +79,23 @@
     X(OVERLOADED, 503, "Too many requests are waiting, or the result is too large.")               \
     X(TIMED_OUT, 503, "The cluster did not reach the wanted state in time.")                       \
     X(BAD_OPTION, 0, "An option is unknown, ambiguous, or lacks its value.")                       \
-    X(BAD_USAGE, 0, "A word of the command is missing, unknown or one too many.")                  \
+    X(BAD_USAGE, 0,                                                                                \
+      "A subcommand or an argument is missing or unknown, or there are too many arguments.")       \
     X(BAD_SETTING, 0, "A setting of the cluster is wrong, in an option, a variable or its file.")  \
     X(CANNOT_WRITE, 0, "A file or a directory for the output cannot be written.")                  \
     X(NO_CLUSTER, 0, "No cluster responds at the address.")                                        \
-    X(FOREIGN_RESPONSE, 0, "The response is not from a cluster of this release.")                  \
+    X(FOREIGN_RESPONSE, 0,                                                                         \
+      "The server at the address of `--control` is not Tidemark's control API, or belongs to "     \
+      "another release.")                                                                          \
     X(START_FAILED, 0, "The cluster could not start.")                                             \
     X(NO_SUCH_OUTAGE, 0, "A drill has no outage of this name.")                                    \
     X(NO_REPLICA, 0, "No table of the failing Region has a replica elsewhere.")                    \
-    X(NO_HOME_RULES, 0, "This needs a home rule, or one that names the failing Region.")           \
-    X(THRESHOLD_NOT_JUDGED, 0, "A threshold applies to none of the chosen outages.")
+    X(NO_HOME_RULES, 0,                                                                            \
+      "An option such as `--routed` needs [home rules](home-rules.md). There are none, or none "   \
+      "makes the failing Region the home of any item.")                                            \
+    X(THRESHOLD_NOT_JUDGED, 0,                                                                     \
+      "A drill's threshold applies to none of the chosen outages, such as `--rpo` with "           \
+      "`--outages hang`.")
 // clang-format on
 
 enum refusal {

@@ -21,9 +21,10 @@
           "The Region to hit, or `all`. With strong tables, `leader` picks the Region that "       \
           "coordinates the writes of the most partitions")                                         \
     PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL,                                            \
-          "The Region that sends on the link, or `all`")                                           \
+          "The Region that sends the replicated writes, or `all`")                                 \
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL,                                                  \
-          "The Region that receives on the link, or `all`")                                        \
+          "The Region that receives the replicated writes, or `all`. For `leader.transfer`, it "   \
+          "is the new leader")                                                                     \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
           "With `one`, the fault hits only what `from` sends to `to`. With `both`, it hits both "  \
           "directions")                                                                            \
@@ -74,7 +75,7 @@
     PARAM(SIZE, "size", BYTES, size, 1, 0, NULL, "4KiB",                                           \
           "How many bytes to cut off the end of the file")                                         \
     PARAM(TABLE, "table", TEXT, table, 1, 255, NULL, NULL,                                         \
-          "The table to hit. If this key is optional and you leave it out, the fault hits all "    \
+          "The table to hit. If this key is optional and you omit it, the fault hits all "         \
           "tables")                                                                                \
     PARAM(OPERATIONS, "operations", TEXTS, operations, 1, 64, NULL, NULL,                          \
           "The DynamoDB operations to hit, such as PutItem. By default, the fault hits all")       \

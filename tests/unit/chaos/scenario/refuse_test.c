@@ -193,9 +193,10 @@ static void faults(void **state)
     must_refuse(
         FAULT("from: us-east-1"),
         "x.yaml:5: phases[0].faults[0]: the key 'do' is missing: a verb such as link.cut\n");
-    must_refuse(FAULT("do: link.cut, from: us-east-1"),
-                "x.yaml:5: phases[0].faults[0]: link.cut needs the key 'to': The Region that "
-                "receives, or `all`\n");
+    must_refuse(
+        FAULT("do: link.cut, from: us-east-1"),
+        "x.yaml:5: phases[0].faults[0]: link.cut needs the key 'to': The Region that "
+        "receives the replicated writes, or `all`. For `leader.transfer`, it is the new leader\n");
     must_refuse(FAULT("do: link.cut, from: us-east-1, to: eu-west-1, percent: 4"),
                 "x.yaml:5: phases[0].faults[0].percent: link.cut has no such key\n");
     must_refuse(FAULT("do: link.cut, from: us-east-1, to: eu-west-1, directon: both"),

@@ -288,7 +288,7 @@ static void begin_outages(struct series *series)
                 text_counted(series->count, "outage").text,
                 series->count == 1 ? ""
                 : options->jobs == 0
-                    ? " side by side"
+                    ? " in parallel"
                     : text_phrase(", %u at a time", rounds > 1 ? jobs : series->count).text,
                 length_text(options->run_ns * rounds + items_ns).text,
                 options->jobs == 0 && series->count > 1
@@ -366,6 +366,7 @@ static enum outcome_exit report(const struct series *series, const char *commit)
     struct comparison comparison cleanup(comparison_deinit) = {
         .title = options->publish.title != NULL ? options->publish.title : title,
         .rows = {rows, options->outage_count},
+        .has_all_outages = options->outage_count == DRILL_OUTAGE_COUNT,
         .date = overview_date((uint64_t)time(NULL) * 1000),
         .settings = options->settings};
     for (uint32_t i = 0; i < options->outage_count; i++)

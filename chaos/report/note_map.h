@@ -191,7 +191,8 @@ NOTE(DAX_HITS, FIGURE, HIDE, "DAX",
 NOTE(DAX_STALE, WARNING, HIDE, "DAX", "{count} of its responses missed a write that was replicated "
      "or went around it.< The oldest missed write was {age} old.>")
 NOTE(ASSUMED, FIGURE, ASSUMED, "Assumed", "A round trip between Regions takes {round_trips}."
-     "< Replication lags by {lag} on average.><{-median_lag}>")
+     "< Replication is set to lag by {lag} on average.>< The actual lag varies at random: its "
+     "measured median was {median_lag}.>")
 NOTE(REPLICAS_ASSUMED, FIGURE, ASSUMED, "Assumed", "Your files have tables with only one Region. "
      "For this run, each got a replica in {regions} (--replicate).")
 NOTE(LAG_OVERFLOW, WARNING, REMARK, "Assumed",
@@ -984,7 +985,8 @@ NOTE(PHASE_TIMED_OUT, VERDICT, FATAL, "", "{-phase}<phase {phase} ended{-scripte
      "exec.log.{-drill}>")
 NOTE(PROGRAM_CRASHED, VERDICT, FATAL, "",
      "the program crashed with exit code {exit_code}<, after the outage{-healed}>",
-     "Make your program catch the error at the end of exec.log, and retry in another Region.")
+     "Find the error in your program's last output, which is saved in exec.log. Catch that error, "
+     "and retry in another Region.")
 NOTE(INSTANCE_CRASHED, VERDICT, FATAL, "",
      "your service in {region} exited or did not start, at {moment}, although its Region had no "
      "outage then", "Fix the error at the end of service-{region}.log.")

@@ -12,9 +12,9 @@
     "Write each item in one Region at a time: give each item a home Region, let users return to "  \
     "a Region only after replication has caught up, or use a strongly consistent table."
 #define OWN_JOURNEY_ADVICE                                                                         \
-    "Make a retried step write exactly the same item, with no condition, new timestamp or random " \
-    "value. Do not let a later step change an item that an earlier step wrote. If you need to, "   \
-    "write each item in one Region only, or use a strongly consistent table."
+    "If both writes are tries of one step, make them identical: a PutItem without a "              \
+    "ConditionExpression, a new timestamp or a random value. It is then harmless which one wins. " \
+    "Otherwise send all writes of an item to one Region, or use a strongly consistent table."
 
 struct table_damage {
     uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */

@@ -8,9 +8,9 @@
 #include "conflict/base/array.h"
 
 #define FILTER_ADVICE                                                                              \
-    "Each replica's stream has the writes of all Regions. So store the writing Region in each "    \
-    "item, "                                                                                       \
-    "and give the function a trigger in each Region that filters for that Region's own writes."
+    "A Region's stream also has the other Regions' writes. So store the writing Region in each "   \
+    "item, and give the function a trigger in each Region that filters for that Region's own "     \
+    "writes."
 
 struct trigger_damage { /* changes, but `new_twice` counts items */
     uint64_t never, several, new_twice, elsewhere;
@@ -215,10 +215,10 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
             outcome, "Function %s %s %s of table %s%s.", function->name, parts[i].verb,
             text_counted(parts[i].count, parts[i].noun).text, function->table, parts[i].rest);
         if (parts[i].stranded > 0)
-            text = outcome_text(
-                outcome,
-                "%s This check excuses %s more, which had not replicated when the Region failed.",
-                text, text_count(parts[i].stranded).text);
+            text = outcome_text(outcome,
+                                "%s The same happened to %s more, but those do not fail the drill, "
+                                "because the Region failed before they could replicate.",
+                                text, text_count(parts[i].stranded).text);
         check_add(finding, (struct check_problem){CHECK_FAILED, function->name, parts[i].count,
                                                   text, parts[i].advice, .metric = parts[i].metric,
                                                   .narrower = parts[i].narrower});

@@ -64,7 +64,8 @@ static void print_failover(const struct row *row, struct buf *to)
     if (row->failover_kind == ROW_STAYED)
         buf_append_text(to, facts_no_recovery(row->stayed_ns).text);
     else if (row->failover_kind == ROW_TIMED)
-        buf_append_text(to, range_text(METRIC_FAILOVER, row->failover).text);
+        buf_printf(to, "%s%s", range_text(METRIC_FAILOVER, row->failover).text,
+                   row->failover_is_wait ? " (longest wait)" : "");
     else
         buf_append_text(to, row->failover_kind == ROW_CRASHED ? "program crashed" : "no errors");
 }

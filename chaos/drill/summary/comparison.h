@@ -56,6 +56,7 @@ struct comparison {
 
     const char *verdict;
     enum outcome_exit exit;
+    bool has_all_outages;       /* so a waiver that names none covers no more than the rows */
     json_t *waivers, *untested; /* lines */
     struct phrase date;
     json_t *settings; /* borrowed */

@@ -101,6 +101,9 @@ static void take_figures(struct row *row, const struct outcome *outcome)
     row->failover_kind = failover_kind_of(outcome, row->failover);
     row->stayed_ns = (uint64_t)(1e9 * json_number_value(json_object_get(
                                           note_find(outcome->notes, NOTE_FAILOVER), "outage")));
+    row->failover_is_wait =
+        row->failover.most > 0 &&
+        row->failover.most == (double)outcome->operations.figures.slowest.wait_ns;
     row->lost = whole(outcome, program ? METRIC_STRANDED_COUNT : METRIC_RPO_COUNT);
     row->lost_age = whole(outcome, program ? METRIC_STRANDED_TIME : METRIC_RPO_TIME);
     row->overwritten = whole(outcome, METRIC_LOST_UPDATES);

@@ -83,7 +83,8 @@ struct row {
     bool overloaded; /* the machine could not keep up, and the run has not passed */
     uint64_t length_ns, lag_ns;
     enum row_failover failover_kind;
-    uint64_t stayed_ns; /* of ROW_STAYED */
+    uint64_t stayed_ns;    /* of ROW_STAYED */
+    bool failover_is_wait; /* the slowest operation has decided the failover time */
     struct range failover, lost, lost_age, overwritten, missing, write_p50, write_p99;
     uint64_t operations, failed_operations;
     uint32_t affected[HARM_COUNT][2]; /* certainly, and perhaps */

@@ -202,9 +202,9 @@ static void add_functions(struct comparison *comparison, json_t *stacks)
         config_list_names(files, &text);
         buf_append_u8(&text, '.');
         overview_add(&comparison->untested, "plain", "Not tested",
-                     "Your functions' IAM permissions were not checked. Nor was their packaging: a "
-                     "function can use a library of this machine, and would fail on AWS if your "
-                     "build lacks that library.");
+                     "The drill did not check your functions' IAM permissions or deployment "
+                     "packages. Here, a function can import any library that is installed on this "
+                     "machine. On AWS, that import fails if your package lacks the library.");
     }
     add_line(comparison, "Functions", &text);
     json_each_member(sentence, value, untested)

@@ -117,7 +117,7 @@ const char *comparison_waiver_line(struct comparison *comparison, const struct r
                              has_problem(run, problem) ? run->checks[problem->check].waivers : NULL)
                 json_object_set(comparison_object_under(outages, waiver), row->name, json_true());
     json_each_member(waiver, names, outages) {
-        if (json_object_size(names) == comparison->rows.count && comparison->rows.count > 1)
+        if (json_object_size(names) == comparison->rows.count && comparison->has_all_outages)
             append_entry(waiver, "", &line);
         else
             json_each_member(name, ignored, names)

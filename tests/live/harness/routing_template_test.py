@@ -63,7 +63,7 @@ class Template(unittest.TestCase):
         built = self.folder / ".aws-sam/build/template.yaml"
         built.parent.mkdir(parents=True)
         shutil.copy(self.template.rename(self.folder / "template.yaml"), built)
-        printed = self.tidemark(0, *self.drill("template.yaml", "template", "--print")).stdout
+        printed = self.tidemark(0, *self.drill(".", "template", "--print")).stdout
         self.assertEqual({re.search(r"\((.*):\d+\)", record["id"])[1]
                           for record in json.loads(printed)["service"]["records"]}, {".aws-sam/build/template.yaml"})
 

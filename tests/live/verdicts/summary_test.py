@@ -156,6 +156,13 @@ class Causes(unittest.TestCase):
             self.assertAlmostEqual(self.drills[name].note(outage, "failover", stayed=True)["outage"], 9, delta=0.5)
         self.assertNotIn("stayed", self.drills["late"].note("crash", "failover"))
 
+    def test_a_waiver_names_its_outages_unless_all_have_run(self):
+        self.assertEqual(self.drills["green"].table["findings"][0]["accept"], "accept: [recovery@hang, recovery@dns]")
+
+    def test_a_failover_time_says_if_it_is_the_longest_wait(self):
+        for name, is_wait in ("no_evidence", True), ("late", False):
+            self.assertEqual("(" in self.drills[name].table["rows"][0]["cells"]["failover"], is_wait, name)
+
     def test_one_name_or_one_table_that_keeps_failing(self):
         note = self.only("one_route", "cause_name_failed", name="POST /carts", other="POST /orders", region=EUROPE)
         self.assertIn("503", note["error"])

@@ -4,6 +4,7 @@
 #include "chaos/drill/summary/comparison.h"
 
 #include "chaos/base/text/json_get.h"
+#include "chaos/base/text/text.h"
 #include "chaos/checker/judge.h"
 #include "chaos/report/report.h"
 #include "conflict/base/alloc.h"

@@ -20,8 +20,8 @@
       "cluster's configuration file gives `bad_setting` instead.")                                 \
     X(TOO_MANY, 400, "The request exceeds a limit, such as the number of thresholds in a report.") \
     X(FOREIGN_REQUEST, 403,                                                                        \
-      "The request seems to come from another site's web page, or calls the cluster by a host "    \
-      "name that `up --allow-host` does not list.")                                                \
+      "A web page of another site seems to have sent the request. Or the request uses a host "     \
+      "name that you have not allowed with `up --allow-host`.")                                    \
     X(UPSTREAM_NOT_ALLOWED, 403,                                                                   \
       "The `upstream` of a Toxiproxy proxy is neither a port of the cluster nor one that `up "     \
       "--allow-port` lists.")                                                                      \
@@ -41,7 +41,9 @@
     X(IN_A_RUN, 409,                                                                               \
       "A drill or a scenario controls this cluster, so you cannot, for example, stop, reset or "   \
       "heal it.")                                                                                  \
-    X(LIMIT_REACHED, 409, "The cluster has too many faults or Regions for this.")                  \
+    X(LIMIT_REACHED, 409,                                                                          \
+      "The cluster has too many faults, recorded operations or Regions. The message gives the "    \
+      "limit.")                                                                                    \
     X(NO_SERVICE, 409,                                                                             \
       "The command needs your service, but none was started with `--service`, or none runs in "    \
       "that Region.")                                                                              \
@@ -57,8 +59,8 @@
       "`route.off` keeps it off.")                                                                 \
     X(NO_EFFECT, 409, "The fault could not be injected, or had no effect.")                        \
     X(SUPERSEDED, 409,                                                                             \
-      "Only one client can wait for this at a time, and a later one has taken over, such as a "    \
-      "second `tidemark access watch`.")                                                           \
+      "A newer request has replaced yours. For example, a second `tidemark access watch` ends "    \
+      "the first.")                                                                                \
     X(WRONG_STATE, 409,                                                                            \
       "The request is not possible in the current state of the Region, the table or its [home "    \
       "rules](home-rules.md). The message says why.")                                              \
@@ -67,21 +69,24 @@
       "from the first page.")                                                                      \
     X(BODY_TOO_LARGE, 413, "The body is larger than the route allows.")                            \
     X(ASSERTION_FAILED, 417,                                                                       \
-      "The request has `assert=true`, and your test should fail, for example because a "           \
-      "threshold is not met or the result is incomplete.")                                         \
+      "The request has `assert=true`, and the result did not pass. For example, a threshold is "   \
+      "not met, or the result is incomplete.")                                                     \
     X(FAILED, 500,                                                                                 \
       "Tidemark accepted the request, but could not complete it. The message says why.")           \
     X(REGION_REFUSED, 500, "The control API passed the request on to a Region, which refused it.") \
     X(SERVICE_FAILED, 500, "An instance of the service ended, or did not respond in time.")        \
     X(STARTING, 503, "The cluster is not ready yet.")                                              \
     X(INTERRUPTED, 503, "The cluster is stopping, or is being reset.")                             \
-    X(NO_RESPONSE, 503, "A Region did not respond. It may have done the work.")                    \
+    X(NO_RESPONSE, 503,                                                                            \
+      "A Region did not respond. It may still have carried out the request.")                      \
     X(OVERLOADED, 503, "Too many requests are waiting, or the result is too large.")               \
     X(TIMED_OUT, 503, "The cluster did not reach the wanted state in time.")                       \
     X(BAD_OPTION, 0, "An option is unknown, ambiguous, or lacks its value.")                       \
     X(BAD_USAGE, 0,                                                                                \
       "A subcommand or an argument is missing or unknown, or there are too many arguments.")       \
-    X(BAD_SETTING, 0, "A setting of the cluster is wrong, in an option, a variable or its file.")  \
+    X(BAD_SETTING, 0,                                                                              \
+      "A cluster setting is wrong in an option, an environment variable or the configuration "     \
+      "file.")                                                                                     \
     X(CANNOT_WRITE, 0, "A file or a directory for the output cannot be written.")                  \
     X(NO_CLUSTER, 0, "No cluster responds at the address.")                                        \
     X(FOREIGN_RESPONSE, 0,                                                                         \
@@ -91,11 +96,11 @@
     X(NO_SUCH_OUTAGE, 0, "A drill has no outage of this name.")                                    \
     X(NO_REPLICA, 0, "No table of the failing Region has a replica elsewhere.")                    \
     X(NO_HOME_RULES, 0,                                                                            \
-      "An option such as `--routed` needs [home rules](home-rules.md). There are none, or none "   \
-      "makes the failing Region the home of any item.")                                            \
+      "An option such as `--routed` needs [home rules](home-rules.md), but no rule makes the "     \
+      "failing Region the home of any item.")                                                      \
     X(THRESHOLD_NOT_JUDGED, 0,                                                                     \
-      "A drill's threshold applies to none of the chosen outages, such as `--rpo` with "           \
-      "`--outages hang`.")
+      "A drill's threshold applies to none of the chosen outages. For example, `--rpo` does not "  \
+      "apply to the outage `hang`.")
 // clang-format on
 
 enum refusal {

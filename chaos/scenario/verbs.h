@@ -18,16 +18,16 @@
 #define SCENARIO_HOUR_NS (3600 * INT64_C(1000000000))
 #define SCENARIO_PARAM_MAP(PARAM)                                                                  \
     PARAM(REGION, "region", REGION, region, 0, 0, NULL, NULL,                                      \
-          "The Region to hit, or `all`. With strong tables, `leader` picks the Region that "       \
-          "coordinates the writes of the most partitions")                                         \
+          "The Region to hit, or `all`. The value `leader` picks the Region that leads more "      \
+          "partitions of strong tables than any other")                                            \
     PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL,                                            \
           "The Region that sends the replicated writes, or `all`")                                 \
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL,                                                  \
           "The Region that receives the replicated writes, or `all`. For `leader.transfer`, it "   \
           "is the new leader")                                                                     \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
-          "With `one`, the fault hits only what `from` sends to `to`. With `both`, it hits both "  \
-          "directions")                                                                            \
+          "With `one`, the fault hits only the messages that the Region `from` sends. With "       \
+          "`both`, it hits both directions")                                                       \
     PARAM(DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                       \
           "How long the fault delays whatever it hits, such as 200ms")                             \
     PARAM(JITTER, "jitter", TIME, jitter_ns, 0, SCENARIO_HOUR_NS, NULL, "0ms",                     \
@@ -43,8 +43,8 @@
     PARAM(PERCENT, "percent", PERCENT, share, 0, 0, NULL, "100",                                   \
           "The share of messages, calls or requests that are hit")                                 \
     PARAM(CORRELATION, "correlation", PERCENT, correlation, 0, 0, NULL, "0",                       \
-          "The higher this percentage, the more the affected messages come in bursts. Their "      \
-          "overall share is still `percent`")                                                      \
+          "A percentage. Higher values make the fault hit messages in longer bursts. The overall " \
+          "share of affected messages is still `percent`")                                         \
     PARAM(SHAPE, "shape", CHOICE, shape, 0, 0, scenario_shapes, "one",                             \
           "Which links between Regions the verb `partition` cuts: one, asymmetric, halves, "       \
           "bridge, majorities-ring, primaries or swizzle")                                         \
@@ -86,8 +86,8 @@
     PARAM(INDEX, "index", TEXT, index, 3, 255, NULL, NULL,                                         \
           "Limits the fault to this global secondary index")                                       \
     PARAM(KEY, "key", TEXT, key, 1, 512, NULL, NULL,                                               \
-          "The partition key value to throttle, or to split a key range at. Write a binary value " \
-          "in base64")                                                                             \
+          "A partition key value. `api.throttle` throttles this key, and `range.split` splits at " \
+          "it. Write a binary value in base64")                                                    \
     PARAM(FAULT, "fault", TEXT, fault, 1, 64, NULL, NULL,                                          \
           "The `id` of the fault that `undo` ends")                                                \
     PARAM(KIND, "kind", CHOICE, kind, 0, 0, scenario_kinds, NULL,                                  \
@@ -100,8 +100,8 @@
           "With true, all matching calls get the fault, and not just one")                         \
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
           "0",                                                                                     \
-          "For a `kind` that takes a Region down, such as region-outage: how many of the "         \
-          "Region's last writes have not replicated when it fails")                                \
+          "How many of its last writes a failing Region leaves unreplicated. This key applies to " \
+          "a `kind` such as region-outage")                                                        \
     PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false",                                           \
           "With true, the fault stays active after `tidemark reset`")                              \
     PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL,                                  \
@@ -112,8 +112,8 @@
           "With `json`, the client gets a DynamoDB error. With `html`, it gets a 503 with a web "  \
           "page, as from a load balancer")                                                         \
     PARAM(ALTERNATE, "alternate", BOOL, alternate, 0, 0, NULL, "false",                            \
-          "With true, only every second write that gets the error takes effect. This needs "       \
-          "`applied: true`")
+          "With true, only half of the failed writes take effect: one does, and the next does "    \
+          "not. This needs `applied: true`")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -247,8 +247,8 @@ struct scenario_phrase {
          .phrase = {"", " went down", SEVERITY_DOWN})                                              \
     VERB(PROCESS_START, "process.start", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
          EFFECT_RUNNING,                                                                           \
-         "Restarts a killed Region with its data. If one fault killed several Regions, they all "  \
-         "restart",                                                                                \
+         "Restarts a killed Region with its data. Regions that were killed by the same fault "     \
+         "restart too",                                                                            \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(PROCESS_RESTART, "process.restart", ONCE, PROCESS, PARAM_BIT(REGION),                     \
          KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_RESTARTED | EFFECT_RUNNING,                  \
@@ -271,7 +271,8 @@ struct scenario_phrase {
          .flags = VERB_PAUSES, .phrase = {"", " began to freeze again and again", SEVERITY_OTHER}) \
     VERB(PROCESS_RESUME, "process.resume", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
          EFFECT_RUNNING,                                                                           \
-         "Resumes a frozen Region (SIGCONT). If one fault froze several Regions, they all resume", \
+         "Resumes a frozen Region (SIGCONT). Regions that were frozen by the same fault resume "   \
+         "too",                                                                                    \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(CLOCK_OFFSET, "clock.offset", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,     \
          CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
@@ -281,14 +282,14 @@ struct scenario_phrase {
          CLOCK_RESET, EFFECT_CONFIRMED, "Lets a Region's wall clock run fast or slow")             \
     VERB(CLOCK_STEP, "clock.step", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,         \
          CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
-         "Moves a Region's wall clock by `offset` from its present time")                          \
+         "Adds `offset` to the time that a Region's wall clock shows")                             \
     VERB(CLOCK_STROBE, "clock.strobe", HOLDS, CLOCK,                                               \
          PARAM_BIT(REGION) | PARAM_BIT(OFFSET) | PARAM_BIT(PERIOD), 0, CLOCK_RESET,                \
          EFFECT_CONFIRMED,                                                                         \
          "Makes a Region's clock jump by `offset` and back again, once every `period`")            \
     VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,    \
-         "Sets a Region's clock to the true time. If one fault moved several Regions' clocks, "    \
-         "they are all put back",                                                                  \
+         "Sets a Region's clock to the true time. Clocks that were moved by the same fault are "   \
+         "reset too",                                                                              \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
          PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,                                  \
@@ -351,7 +352,7 @@ struct scenario_phrase {
          "Makes a Region's transactions lock their items for at least `delay`",                    \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(TTL_DELAY, "ttl.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0, HEAL_ALL,  \
-         EFFECT_CONFIRMED, "Makes a Region delete expired items `delay` later",                    \
+         EFFECT_CONFIRMED, "Postpones a Region's TTL deletions by `delay`",                        \
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(READ_DELAY, "read.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
          PARAM_BIT(PERCENT), HEAL_ALL, EFFECT_CONFIRMED,                                           \
@@ -364,11 +365,11 @@ struct scenario_phrase {
          .flags = VERB_STOPS_PART, .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})       \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
          EFFECT_CONFIRMED,                                                                         \
-         "Erases a zone's copy of the data, which the Region rebuilds from the other two")         \
+         "Erases one zone's copy of the data. The Region rebuilds it from the other two zones")    \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          EFFECT_CONFIRMED,                                                                         \
-         "Stops a Region's metadata service. Calls such as DescribeTable fail, and so do "         \
-         "requests for tables that clients have not yet used in that Region",                      \
+         "Stops a Region's metadata service. Calls such as DescribeTable fail. A table's reads "   \
+         "and writes fail too, unless a client has already used the table in that Region",         \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -389,13 +390,13 @@ struct scenario_phrase {
          .phrase = {"the PostgreSQL primary of ", " froze", SEVERITY_CUT_OFF})                     \
     VERB(REQUEST, "request", HOLDS, CLIENTS, PARAM_BIT(KIND),                                      \
          REQUEST_AIM | PARAM_BIT(UNREPLICATED) | PARAM_BIT(KEEP), HEAL_ALL, EFFECT_HIT,            \
-         "Injects a fault, such as a lost response, into single DynamoDB calls",                   \
+         "Injects a fault, such as a lost response, into individual DynamoDB calls",               \
          .phrase = {"a fault was set for single calls to ", "", SEVERITY_OTHER})                   \
     VERB(SERVICE_KILL, "service.kill", HOLDS, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT, \
          "Kills a Region's instance of your service", .flags = VERB_REFUSES_CLIENTS,               \
          .phrase = {"the service in ", " was killed", SEVERITY_CUT_OFF})                           \
     VERB(ROUTE_OFF, "route.off", HOLDS, SERVICE, PARAM_BIT(REGION), 0, ROUTE_ON, EFFECT_HIT,       \
-         "Switches a Region's ARC routing control off, which moves its users away",                \
+         "Switches a Region's ARC routing control off, so that users move to another Region",      \
          .phrase = {"the routing control of ", " was switched off", SEVERITY_OTHER})               \
     VERB(ROUTE_ON, "route.on", ONCE, SERVICE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,        \
          "Switches a Region's ARC routing control on again", .flags = VERB_ENDS_OTHERS)            \
@@ -413,12 +414,13 @@ struct scenario_phrase {
          .phrase = {"", " was disabled", SEVERITY_CUT_OFF})                                        \
     VERB(REPLICATION_LAG, "replication.lag", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),   \
          PARAM_BIT(TO) | PARAM_BIT(TABLE), HEAL_ALL, EFFECT_CONFIRMED,                             \
-         "Makes a Region's writes to eventual tables replicate `delay` later",                     \
+         "Adds `delay` to the replication lag of a Region's writes to eventual tables",            \
          .flags = VERB_DELAY_IN_MS,                                                                \
          .phrase = {"replication from ", " was delayed", SEVERITY_OTHER})                          \
     VERB(API_DELAY, "api.delay", HOLDS, CLIENTS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
          PARAM_BIT(JITTER) | PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE),        \
-         HEAL_ALL, EFFECT_HIT, "Carries requests out, and sends their responses `delay` late",     \
+         HEAL_ALL, EFFECT_HIT,                                                                     \
+         "Carries requests out at once, but holds their responses back for `delay`",               \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
          .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
     VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \

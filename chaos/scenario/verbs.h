@@ -18,18 +18,18 @@
 #define SCENARIO_HOUR_NS (3600 * INT64_C(1000000000))
 #define SCENARIO_PARAM_MAP(PARAM)                                                                  \
     PARAM(REGION, "region", REGION, region, 0, 0, NULL, NULL,                                      \
-          "The Region to hit, or `all`. The value `leader` picks the Region that leads more "      \
-          "partitions of strong tables than any other")                                            \
+          "The Region to hit, or `all`, or `leader`. Each partition of a strong table has a "      \
+          "leader, and `leader` picks the Region with the most leaders")                           \
     PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL,                                            \
           "The Region that sends the replicated writes, or `all`")                                 \
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL,                                                  \
           "The Region that receives the replicated writes, or `all`. For `leader.transfer`, it "   \
           "is the new leader")                                                                     \
     PARAM(DIRECTION, "direction", CHOICE, direction, 0, 0, scenario_directions, "one",             \
-          "With `one`, the fault hits only the messages that the Region `from` sends. With "       \
-          "`both`, it hits both directions")                                                       \
+          "With `one`, the fault hits only the messages from the Region in `from`. With `both`, "  \
+          "it hits both directions of the link")                                                   \
     PARAM(DELAY, "delay", TIME, delay_ns, 1, SCENARIO_HOUR_NS, NULL, "10ms",                       \
-          "How long the fault delays whatever it hits, such as 200ms")                             \
+          "The length of the delay, such as 200ms")                                                \
     PARAM(JITTER, "jitter", TIME, jitter_ns, 0, SCENARIO_HOUR_NS, NULL, "0ms",                     \
           "How much the delay varies at random")                                                   \
     PARAM(DISTRIBUTION, "distribution", CHOICE, distribution, 0, 0, scenario_distributions,        \
@@ -37,7 +37,7 @@
           "With `uniform`, a delay varies by up to `jitter` either way. With normal, pareto or "   \
           "paretonormal, `jitter` is the standard deviation")                                      \
     PARAM(RATE, "rate", BANDWIDTH, rate_bytes, 1, 0, NULL, "1MB/s",                                \
-          "The bandwidth that is left, such as 10MB/s")                                            \
+          "The link's bandwidth during the fault, such as 10MB/s")                                 \
     PARAM(PERIOD, "period", TIME, period_ns, 1000000, SCENARIO_HOUR_NS, NULL, "1s",                \
           "How often a repeating fault starts again, such as every 5s")                            \
     PARAM(PERCENT, "percent", PERCENT, share, 0, 0, NULL, "100",                                   \
@@ -49,9 +49,9 @@
           "Which links between Regions the verb `partition` cuts: one, asymmetric, halves, "       \
           "bridge, majorities-ring, primaries or swizzle")                                         \
     PARAM(HOW, "how", CHOICE, how, 0, 0, scenario_hows, "cut",                                     \
-          "How connections fail. `cut` closes open ones and refuses new ones, and `blackhole` "    \
-          "lets them hang. `refuse` only refuses new ones, and `reset` only closes open ones. "    \
-          "`stall` sends a response's headers without its body")                                   \
+          "How connections fail. `reset` closes open connections, `refuse` refuses new "           \
+          "connections, and `cut` does both. `blackhole` makes connections hang. `stall` sends "   \
+          "the response headers, but no body")                                                     \
     PARAM(SIGNAL, "signal", CHOICE, signal, 0, 0, scenario_signals, "KILL",                        \
           "The signal that ends the process: KILL, TERM, ABRT, INT, QUIT or SEGV")                 \
     PARAM(LOSE_UNSYNCED, "lose_unsynced", BOOL, lose_unsynced, 0, 0, NULL, "false",                \
@@ -63,7 +63,8 @@
     PARAM(OFFSET, "offset", OFFSET, offset_ns, -SCENARIO_HOUR_NS * 8784, SCENARIO_HOUR_NS * 8784,  \
           NULL, "0s", "How far the clock is set ahead. A negative value sets it back")             \
     PARAM(PPM, "ppm", SIGNED, ppm, -500000, 500000, NULL, "0",                                     \
-          "How many microseconds the clock gains each second. A negative value makes it slow")     \
+          "How many microseconds the clock gains each second. With a negative value, the clock "   \
+          "runs slow")                                                                             \
     PARAM(FILES, "files", CHOICE, files, 0, 0, scenario_files, "any",                              \
           "Which of the Region's LevelDB files a disk fault hits: log, tables, manifest or any")   \
     PARAM(CALLS, "calls", CHOICE, calls, 0, 0, scenario_calls, "any",                              \
@@ -71,14 +72,13 @@
     PARAM(FREE, "free", BYTES, free_bytes, 0, 0, NULL, "0",                                        \
           "How many bytes can still be written before the disk is full")                           \
     PARAM(BITS, "bits", WHOLE, bits, 1, 1000000, NULL, "1",                                        \
-          "The number of bits to flip, each in another place")                                     \
+          "How many bits `disk.bitflip` flips in the Region's files")                              \
     PARAM(SIZE, "size", BYTES, size, 1, 0, NULL, "4KiB",                                           \
-          "How many bytes to cut off the end of the file")                                         \
+          "How many bytes `disk.truncate` removes from the end of a file")                         \
     PARAM(TABLE, "table", TEXT, table, 1, 255, NULL, NULL,                                         \
-          "The table to hit. If this key is optional and you omit it, the fault hits all "         \
-          "tables")                                                                                \
+          "The table to hit. Some verbs require it. The others hit all tables by default")         \
     PARAM(OPERATIONS, "operations", TEXTS, operations, 1, 64, NULL, NULL,                          \
-          "The DynamoDB operations to hit, such as PutItem. By default, the fault hits all")       \
+          "The DynamoDB operations to hit, such as PutItem. The default is all operations")        \
     PARAM(ERROR, "error", TEXT, error, 1, 128, NULL, "InternalServerError",                        \
           "The error to respond with, such as ThrottlingException")                                \
     PARAM(REASON, "reason", TEXT, reason, 1, 128, NULL, NULL,                                      \
@@ -86,22 +86,22 @@
     PARAM(INDEX, "index", TEXT, index, 3, 255, NULL, NULL,                                         \
           "Limits the fault to this global secondary index")                                       \
     PARAM(KEY, "key", TEXT, key, 1, 512, NULL, NULL,                                               \
-          "A partition key value. `api.throttle` throttles this key, and `range.split` splits at " \
-          "it. Write a binary value in base64")                                                    \
+          "A partition key value. `api.throttle` throttles the requests for this value. "          \
+          "`range.split` splits a key range at this value. Write a binary value in base64")        \
     PARAM(FAULT, "fault", TEXT, fault, 1, 64, NULL, NULL,                                          \
           "The `id` of the fault that `undo` ends")                                                \
     PARAM(KIND, "kind", CHOICE, kind, 0, 0, scenario_kinds, NULL,                                  \
           "What the verb `request` does to a call, such as lost-answer. `tidemark help request` "  \
           "lists the kinds")                                                                       \
-    PARAM(                                                                                         \
-        NTH, "nth", WHOLE, nth, 1, REQUEST_NTH_MAX, NULL, "1",                                     \
-        "Which of the matching calls gets the fault. 1 is the next call, and 2 the one after it")  \
+    PARAM(NTH, "nth", WHOLE, nth, 1, REQUEST_NTH_MAX, NULL, "1",                                   \
+          "Which call the verb `request` hits: 1 is the next call, and 2 the one after it. Only "  \
+          "calls that match the fault's other keys count")                                         \
     PARAM(EVERY, "every", BOOL, every, 0, 0, NULL, "false",                                        \
           "With true, all matching calls get the fault, and not just one")                         \
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
           "0",                                                                                     \
-          "How many of its last writes a failing Region leaves unreplicated. This key applies to " \
-          "a `kind` such as region-outage")                                                        \
+          "How many of the Region's latest writes have not replicated when the Region fails. Use " \
+          "it with a `kind` that makes a Region fail, such as region-outage")                      \
     PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false",                                           \
           "With true, the fault stays active after `tidemark reset`")                              \
     PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL,                                  \
@@ -112,8 +112,8 @@
           "With `json`, the client gets a DynamoDB error. With `html`, it gets a 503 with a web "  \
           "page, as from a load balancer")                                                         \
     PARAM(ALTERNATE, "alternate", BOOL, alternate, 0, 0, NULL, "false",                            \
-          "With true, only half of the failed writes take effect: one does, and the next does "    \
-          "not. This needs `applied: true`")
+          "With true, only every second write that gets the error takes effect. This needs "       \
+          "`applied: true`")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -215,7 +215,7 @@ struct scenario_phrase {
          PARAM_BIT(DIRECTION), HEAL_ALL, EFFECT_HIT, "Limits the link's bandwidth")                \
     VERB(LINK_FLAP, "link.flap", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERIOD),                      \
          PARAM_BIT(DIRECTION) | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_HIT,                             \
-         "Cuts the link once every `period`, each time for the duration `down`")                   \
+         "Cuts the link once every `period`. `down` is how long each cut lasts")                   \
     VERB(LINK_LOSS, "link.loss", HOLDS, LINKS, LINK_ENDS | PARAM_BIT(PERCENT),                     \
          PARAM_BIT(DIRECTION) | PARAM_BIT(CORRELATION), HEAL_ALL, EFFECT_HIT, "Drops messages",    \
          .phrase = {"link ", " began to drop messages", SEVERITY_OTHER})                           \
@@ -231,7 +231,7 @@ struct scenario_phrase {
          .flags = VERB_DELAY_IN_MS)                                                                \
     VERB(PARTITION, "partition", HOLDS, PARTITION, PARAM_BIT(SHAPE),                               \
          PARAM_BIT(REGION) | PARAM_BIT(HOW), HEAL_ALL, EFFECT_HIT,                                 \
-         "Cuts several links at once, in the given shape",                                         \
+         "Splits the network between the Regions. `shape` chooses which links are cut",            \
          .phrase = {"the network of ", " was split", SEVERITY_CUT_OFF})                            \
     VERB(REPLICATION_PAUSE, "replication.pause", HOLDS, REPLICATION, PARAM_BIT(REGION),            \
          PARAM_BIT(TABLE), HEAL_ALL, EFFECT_HIT,                                                   \
@@ -247,18 +247,18 @@ struct scenario_phrase {
          .phrase = {"", " went down", SEVERITY_DOWN})                                              \
     VERB(PROCESS_START, "process.start", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,            \
          EFFECT_RUNNING,                                                                           \
-         "Restarts a killed Region with its data. Regions that were killed by the same fault "     \
-         "restart too",                                                                            \
+         "Restarts a killed Region with its data. If one fault killed several Regions, they all "  \
+         "restart",                                                                                \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(PROCESS_RESTART, "process.restart", ONCE, PROCESS, PARAM_BIT(REGION),                     \
          KILL_HOW | PARAM_BIT(DOWN), HEAL_ALL, EFFECT_RESTARTED | EFFECT_RUNNING,                  \
-         "Ends a Region's process, waits for the duration `down`, and starts it again",            \
+         "Ends a Region's process and starts it again. `down` is how long it stays down",          \
          .flags = VERB_KILLS, .phrase = {"", " went down for a restart", SEVERITY_DOWN})           \
     VERB(PROCESS_RESTART_LOOP, "process.restart-loop", HOLDS, PROCESS,                             \
          PARAM_BIT(REGION) | PARAM_BIT(PERIOD), KILL_HOW | PARAM_BIT(DOWN), PROCESS_START,         \
          EFFECT_RESTARTED,                                                                         \
-         "Ends a Region's process once every `period`, and starts it again after the duration "    \
-         "`down`",                                                                                 \
+         "Restarts a Region's process once every `period`. `down` is how long it stays down each " \
+         "time",                                                                                   \
          .flags = VERB_KILLS,                                                                      \
          .phrase = {"", " began to restart again and again", SEVERITY_CUT_OFF})                    \
     VERB(PROCESS_PAUSE, "process.pause", HOLDS, PROCESS, PARAM_BIT(REGION), 0, PROCESS_RESUME,     \
@@ -266,13 +266,12 @@ struct scenario_phrase {
          .phrase = {"", " froze", SEVERITY_CUT_OFF})                                               \
     VERB(PROCESS_HICCUP, "process.hiccup", HOLDS, PROCESS, PARAM_BIT(REGION) | PARAM_BIT(PERIOD),  \
          PARAM_BIT(DOWN), PROCESS_RESUME, EFFECT_STOPPED,                                          \
-         "Freezes a Region's process (SIGSTOP) once every `period`, each time for the duration "   \
-         "`down`",                                                                                 \
+         "Freezes a Region's process (SIGSTOP) once every `period`. `down` is how long each "      \
+         "freeze lasts",                                                                           \
          .flags = VERB_PAUSES, .phrase = {"", " began to freeze again and again", SEVERITY_OTHER}) \
     VERB(PROCESS_RESUME, "process.resume", ONCE, PROCESS, PARAM_BIT(REGION), 0, HEAL_ALL,          \
          EFFECT_RUNNING,                                                                           \
-         "Resumes a frozen Region (SIGCONT). Regions that were frozen by the same fault resume "   \
-         "too",                                                                                    \
+         "Resumes a frozen Region (SIGCONT). If one fault froze several Regions, they all resume", \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(CLOCK_OFFSET, "clock.offset", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,     \
          CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
@@ -282,14 +281,14 @@ struct scenario_phrase {
          CLOCK_RESET, EFFECT_CONFIRMED, "Lets a Region's wall clock run fast or slow")             \
     VERB(CLOCK_STEP, "clock.step", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,         \
          CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
-         "Adds `offset` to the time that a Region's wall clock shows")                             \
+         "Moves a Region's wall clock by `offset` from its current reading")                       \
     VERB(CLOCK_STROBE, "clock.strobe", HOLDS, CLOCK,                                               \
          PARAM_BIT(REGION) | PARAM_BIT(OFFSET) | PARAM_BIT(PERIOD), 0, CLOCK_RESET,                \
          EFFECT_CONFIRMED,                                                                         \
          "Makes a Region's clock jump by `offset` and back again, once every `period`")            \
     VERB(CLOCK_RESET, "clock.reset", ONCE, CLOCK, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_ENDED,    \
-         "Sets a Region's clock to the true time. Clocks that were moved by the same fault are "   \
-         "reset too",                                                                              \
+         "Sets a Region's clock to the true time. If one fault moved several clocks, they are "    \
+         "all reset",                                                                              \
          .flags = VERB_ENDS_OTHERS)                                                                \
     VERB(DISK_FULL, "disk.full", HOLDS, DISK, PARAM_BIT(REGION),                                   \
          PARAM_BIT(FREE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,                                  \
@@ -311,7 +310,7 @@ struct scenario_phrase {
          "Flips bits in a Region's files")                                                         \
     VERB(DISK_TRUNCATE, "disk.truncate", ONCE, DISK, PARAM_BIT(REGION),                            \
          PARAM_BIT(FILES) | PARAM_BIT(SIZE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,               \
-         "Cuts the end off a Region's newest file")                                                \
+         "Truncates the newest of a Region's LevelDB files")                                       \
     VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
          PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, EFFECT_HIT,                            \
          "Kills a Region halfway through its next write to the disk",                              \
@@ -320,7 +319,7 @@ struct scenario_phrase {
          EFFECT_STOPPED | EFFECT_HIT, "Ends a Region's process and removes its data",              \
          .flags = VERB_KILLS, .phrase = {"", " went down and lost its disk", SEVERITY_WIPED})      \
     VERB(LEADER_KILL, "leader.kill", HOLDS, LEADER, 0, PARAM_BIT(TABLE) | KILL_HOW, PROCESS_START, \
-         EFFECT_STOPPED, "Ends the process of the Region that leads a strong table",               \
+         EFFECT_STOPPED, "Kills the Region that is the leader of a strong table",                  \
          .flags = VERB_KILLS, .phrase = {"the leader, ", ", went down", SEVERITY_DOWN})            \
     VERB(LEADER_TRANSFER, "leader.transfer", ONCE, LEADER, 0, PARAM_BIT(TABLE) | PARAM_BIT(TO),    \
          HEAL_ALL, EFFECT_HIT | EFFECT_CONFIRMED,                                                  \
@@ -334,7 +333,8 @@ struct scenario_phrase {
          .phrase = {"", " began to answer with errors", SEVERITY_CUT_OFF})                         \
     VERB(API_THROTTLE, "api.throttle", HOLDS, CLIENTS, PARAM_BIT(REGION),                          \
          PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE) | THROTTLE_AIM, HEAL_ALL,   \
-         EFFECT_HIT, "Throttles requests: all, or those of a table, an index or a key",            \
+         EFFECT_HIT,                                                                               \
+         "Throttles requests. You can limit the fault to one table, index or partition key",       \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API,                                              \
          .phrase = {"", " began to throttle requests", SEVERITY_CUT_OFF})                          \
     VERB(INDEX_DELAY, "index.delay", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), 0,        \
@@ -361,15 +361,16 @@ struct scenario_phrase {
          .phrase = {"reads began to lag in ", "", SEVERITY_OTHER})                                 \
     VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
          EFFECT_CONFIRMED,                                                                         \
-         "Stops an Availability Zone, so that some writes stall until another zone takes over",    \
+         "Stops one Availability Zone of a Region. Some writes stall until another zone takes "    \
+         "over",                                                                                   \
          .flags = VERB_STOPS_PART, .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})       \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
          EFFECT_CONFIRMED,                                                                         \
          "Erases one zone's copy of the data. The Region rebuilds it from the other two zones")    \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          EFFECT_CONFIRMED,                                                                         \
-         "Stops a Region's metadata service. Calls such as DescribeTable fail. A table's reads "   \
-         "and writes fail too, unless a client has already used the table in that Region",         \
+         "Stops a Region's metadata service. Calls such as DescribeTable fail. Reads and writes "  \
+         "work only on tables that a client has already used in that Region",                      \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -409,7 +410,8 @@ struct scenario_phrase {
          .phrase = {"the fault kinesis.duplicate was set in ", "", SEVERITY_OTHER})                \
     VERB(REGION_DISABLE, "region.disable", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,           \
          EFFECT_CONFIRMED,                                                                         \
-         "Disables a Region for the account: its calls fail and its replication stops",            \
+         "Disables a Region for your account. DynamoDB calls in that Region fail, and its "        \
+         "replication stops",                                                                      \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"", " was disabled", SEVERITY_CUT_OFF})                                        \
     VERB(REPLICATION_LAG, "replication.lag", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),   \
@@ -424,8 +426,8 @@ struct scenario_phrase {
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
          .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
     VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
-         "Cuts clients off from a Region: open connections close, and new ones are refused. In "   \
-         "the sandbox, DNS lookups of the Region fail too",                                        \
+         "Closes clients' connections to a Region, and refuses new ones. In the sandbox, DNS "     \
+         "lookups of the Region's host names fail too",                                            \
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"DNS failed for ", "", SEVERITY_CUT_OFF})                                      \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, EFFECT_ENDED,                  \

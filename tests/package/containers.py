@@ -109,8 +109,10 @@ class MuslImage(Case):
 
         lines = (project / "tidemark.yaml").read_text().splitlines(keepends=True)
         (project / "tidemark.yaml").write_text("".join(line for line in lines if "redis" not in line))
-        done = docker.shell(f"docker compose run --rm drill {SHORT} || echo $?; docker compose down", project)
-        self.assertEqual(summary_of(project / "runs/drill")["exit_code"], 2, done.stdout)
+        start, end = example(GUIDE, "compose run").splitlines()
+        done = docker.shell(f"{start} {SHORT}", project)
+        docker.must(end, project)
+        self.assertEqual((done.returncode, summary_of(project / "runs/drill")["exit_code"]), (2, 2), done.stdout)
         self.assertRegex(" ".join(summary_of(project / "runs/drill")["setup"]), "redis.*--allow-port")
 
 

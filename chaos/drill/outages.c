@@ -15,7 +15,7 @@ const struct drill_outage drill_outages[DRILL_OUTAGE_COUNT] = {
      DRILL_MUST_MOVE, .fault = FAULT("do": "disk.wipe")},
     {{"hang", "calls to DynamoDB get no response", .fails_connects = true},
      DRILL_MUST_MOVE, FAULT("do": "client.block", "how": "blackhole"), .needs_sandbox = true},
-    {{"dns", "DNS fails, and replication lags", .fails_connects = true},
+    {{"dns", "DynamoDB's DNS fails, and replication lags", .fails_connects = true},
      DRILL_MUST_MOVE, FAULT("do": "dns.fail"), .lag = LAG, .needs_sandbox = true},
     {{"errors", "55 % of DynamoDB calls get a 500", .by_chance = true},
      DRILL_MAY_STAY,

@@ -462,8 +462,9 @@ CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> kept passing while
       "reads its table, and name that path in `--health`.{-no_path}>")
 CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only some of the time in "
       "{region}: {failed} of {checks} times during the outage.< Users were sent back there "
-      "{returns} time[|s].>< So no user moved: a Region is unhealthy only after {in_a_row} "
-      "failures in a row< at nearly all of the {checkers} health checkers>.>",
+      "{returns} time[|s].>< So no user moved, because that takes {in_a_row} failure[|s] in a row."
+      "< Like Route 53, Tidemark runs {checkers} health checkers, and nearly all of them must see "
+      "that many failures in a row.>>",
       "Make the health check fail if many recent calls to the table have failed or needed retries. "
       "Keep it failing until those calls have worked for a while.")
 CAUSE(CAUSE_MOVED_LATE, "Users left {region} too late for your objective of {threshold}. The "

@@ -88,8 +88,8 @@ static void append_result(const struct objective *objective, const json_t *names
         else
             comparison_append_names(json_array_get(names, result), to);
     }
-    buf_append_text(to,
-                    of_some ? ". It applies only to outages in which a healthy Region dies." : ".");
+    buf_append_text(
+        to, of_some ? ". The other outages lose no data, or delay replication on purpose." : ".");
 }
 
 static void append_worst_time(struct worst worst, struct buf *to)

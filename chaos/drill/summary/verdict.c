@@ -81,7 +81,9 @@ static void add_affected(struct comparison *comparison)
         differs |= differs_from_table(row);
     char *text cleanup(text_release) = text_new(
         "%sEach outage's folder lists such operations, as in %s/" REPORT_AFFECTED_NAME ".",
-        differs ? "The table's figures differ, because it counts writes and not operations. " : "",
+        differs ? "The table's figures differ, because an operation can make several writes, and "
+                  "the table also counts the writes of failed operations and health checks. "
+                : "",
         worst->folder);
     overview_add(&comparison->remarks, "plain", "Affected", text);
 }

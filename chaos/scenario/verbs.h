@@ -18,8 +18,8 @@
 #define SCENARIO_HOUR_NS (3600 * INT64_C(1000000000))
 #define SCENARIO_PARAM_MAP(PARAM)                                                                  \
     PARAM(REGION, "region", REGION, region, 0, 0, NULL, NULL,                                      \
-          "The Region to hit, or `all`, or `leader`. Each partition of a strong table has a "      \
-          "leader, and `leader` picks the Region with the most leaders")                           \
+          "The Region to hit, `all`, or `leader`. `leader` means the Region that is the leader "   \
+          "for the most partitions of strong tables")                                              \
     PARAM(FROM, "from", REGION, from, 0, 0, NULL, NULL,                                            \
           "The Region that sends the replicated writes, or `all`")                                 \
     PARAM(TO, "to", REGION, to, 0, 0, NULL, NULL,                                                  \
@@ -39,9 +39,9 @@
     PARAM(RATE, "rate", BANDWIDTH, rate_bytes, 1, 0, NULL, "1MB/s",                                \
           "The link's bandwidth during the fault, such as 10MB/s")                                 \
     PARAM(PERIOD, "period", TIME, period_ns, 1000000, SCENARIO_HOUR_NS, NULL, "1s",                \
-          "How often a repeating fault starts again, such as every 5s")                            \
+          "The interval at which the fault repeats, such as 5s")                                   \
     PARAM(PERCENT, "percent", PERCENT, share, 0, 0, NULL, "100",                                   \
-          "The share of messages, calls or requests that are hit")                                 \
+          "The percentage of requests, link messages or disk operations that the fault hits")      \
     PARAM(CORRELATION, "correlation", PERCENT, correlation, 0, 0, NULL, "0",                       \
           "A percentage. Higher values make the fault hit messages in longer bursts. The overall " \
           "share of affected messages is still `percent`")                                         \
@@ -66,9 +66,9 @@
           "How many microseconds the clock gains each second. With a negative value, the clock "   \
           "runs slow")                                                                             \
     PARAM(FILES, "files", CHOICE, files, 0, 0, scenario_files, "any",                              \
-          "Which of the Region's LevelDB files a disk fault hits: log, tables, manifest or any")   \
+          "Which LevelDB files a disk fault hits: log, tables (SST files), manifest or any")       \
     PARAM(CALLS, "calls", CHOICE, calls, 0, 0, scenario_calls, "any",                              \
-          "Which calls to the disk are hit: read, write, sync or any")                             \
+          "Which disk operations the fault hits: read, write, sync or any")                        \
     PARAM(FREE, "free", BYTES, free_bytes, 0, 0, NULL, "0",                                        \
           "How many bytes can still be written before the disk is full")                           \
     PARAM(BITS, "bits", WHOLE, bits, 1, 1000000, NULL, "1",                                        \
@@ -76,7 +76,7 @@
     PARAM(SIZE, "size", BYTES, size, 1, 0, NULL, "4KiB",                                           \
           "How many bytes `disk.truncate` removes from the end of a file")                         \
     PARAM(TABLE, "table", TEXT, table, 1, 255, NULL, NULL,                                         \
-          "The table to hit. Some verbs require it. The others hit all tables by default")         \
+          "The table to hit. If this key is optional, the default is all tables")                  \
     PARAM(OPERATIONS, "operations", TEXTS, operations, 1, 64, NULL, NULL,                          \
           "The DynamoDB operations to hit, such as PutItem. The default is all operations")        \
     PARAM(ERROR, "error", TEXT, error, 1, 128, NULL, "InternalServerError",                        \
@@ -87,7 +87,7 @@
           "Limits the fault to this global secondary index")                                       \
     PARAM(KEY, "key", TEXT, key, 1, 512, NULL, NULL,                                               \
           "A partition key value. `api.throttle` throttles the requests for this value. "          \
-          "`range.split` splits a key range at this value. Write a binary value in base64")        \
+          "`range.split` splits a partition at this value. Write a binary value in base64")        \
     PARAM(FAULT, "fault", TEXT, fault, 1, 64, NULL, NULL,                                          \
           "The `id` of the fault that `undo` ends")                                                \
     PARAM(KIND, "kind", CHOICE, kind, 0, 0, scenario_kinds, NULL,                                  \
@@ -95,15 +95,15 @@
           "lists the kinds")                                                                       \
     PARAM(NTH, "nth", WHOLE, nth, 1, REQUEST_NTH_MAX, NULL, "1",                                   \
           "Which call the verb `request` hits: 1 is the next call, and 2 the one after it. Only "  \
-          "calls that match the fault's other keys count")                                         \
+          "calls that match `kind`, `region`, `table` and `operations` count")                     \
     PARAM(EVERY, "every", BOOL, every, 0, 0, NULL, "false",                                        \
-          "With true, all matching calls get the fault, and not just one")                         \
+          "With true, the verb `request` hits every matching call")                                \
     PARAM(UNREPLICATED, "unreplicated", WHOLE, unreplicated, 0, REQUEST_UNREPLICATED_MAX, NULL,    \
           "0",                                                                                     \
-          "How many of the Region's latest writes have not replicated when the Region fails. Use " \
-          "it with a `kind` that makes a Region fail, such as region-outage")                      \
+          "For the kinds region-outage and region-loss: how many of the failed Region's last "     \
+          "writes stay unreplicated")                                                              \
     PARAM(KEEP, "keep", BOOL, keep, 0, 0, NULL, "false",                                           \
-          "With true, the fault stays active after `tidemark reset`")                              \
+          "With true, a `request` fault survives `tidemark reset`")                                \
     PARAM(ZONE, "zone", CHOICE, zone, 0, 0, scenario_zones, NULL,                                  \
           "The Availability Zone to hit: a, b or c")                                               \
     PARAM(APPLIED, "applied", BOOL, applied, 0, 0, NULL, "false",                                  \
@@ -112,8 +112,8 @@
           "With `json`, the client gets a DynamoDB error. With `html`, it gets a 503 with a web "  \
           "page, as from a load balancer")                                                         \
     PARAM(ALTERNATE, "alternate", BOOL, alternate, 0, 0, NULL, "false",                            \
-          "With true, only every second write that gets the error takes effect. This needs "       \
-          "`applied: true`")
+          "With true, the failed writes alternate: one takes effect, and the next does not. This " \
+          "needs `applied: true`")
 
 enum scenario_param {
 #define PARAM(enumerator, key, type, member, min, max, names, standard, help) PARAM_##enumerator,
@@ -278,7 +278,7 @@ struct scenario_phrase {
          "Sets a Region's wall clock to the true time plus `offset`",                              \
          .phrase = {"the clock was set wrong in ", "", SEVERITY_OTHER})                            \
     VERB(CLOCK_RATE, "clock.rate", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(PPM), 0,            \
-         CLOCK_RESET, EFFECT_CONFIRMED, "Lets a Region's wall clock run fast or slow")             \
+         CLOCK_RESET, EFFECT_CONFIRMED, "Makes a Region's wall clock run fast or slow")            \
     VERB(CLOCK_STEP, "clock.step", HOLDS, CLOCK, PARAM_BIT(REGION) | PARAM_BIT(OFFSET), 0,         \
          CLOCK_RESET, EFFECT_CONFIRMED,                                                            \
          "Moves a Region's wall clock by `offset` from its current reading")                       \
@@ -297,20 +297,20 @@ struct scenario_phrase {
     VERB(DISK_SLOW, "disk.slow", HOLDS, DISK, PARAM_BIT(REGION) | PARAM_BIT(DELAY),                \
          PARAM_BIT(JITTER) | PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) |            \
              PARAM_BIT(ZONE),                                                                      \
-         HEAL_ALL, EFFECT_HIT, "Calls to the disk take longer",                                    \
+         HEAL_ALL, EFFECT_HIT, "Slows down disk I/O",                                              \
          .phrase = {"the disk became slow in ", "", SEVERITY_OTHER})                               \
     VERB(DISK_FSYNC_ERROR, "disk.fsync_error", HOLDS, DISK, PARAM_BIT(REGION),                     \
          PARAM_BIT(FILES) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,            \
-         "fsync fails (EIO)")                                                                      \
+         "Makes fsync fail (EIO)")                                                                 \
     VERB(DISK_IO_ERROR, "disk.io_error", HOLDS, DISK, PARAM_BIT(REGION),                           \
          PARAM_BIT(FILES) | PARAM_BIT(CALLS) | PARAM_BIT(PERCENT) | PARAM_BIT(ZONE), HEAL_ALL,     \
-         EFFECT_HIT, "Calls to the disk fail (EIO)")                                               \
+         EFFECT_HIT, "Makes disk I/O fail (EIO)")                                                  \
     VERB(DISK_BITFLIP, "disk.bitflip", ONCE, DISK, PARAM_BIT(REGION),                              \
          PARAM_BIT(FILES) | PARAM_BIT(BITS) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,               \
          "Flips bits in a Region's files")                                                         \
     VERB(DISK_TRUNCATE, "disk.truncate", ONCE, DISK, PARAM_BIT(REGION),                            \
          PARAM_BIT(FILES) | PARAM_BIT(SIZE) | PARAM_BIT(ZONE), HEAL_ALL, EFFECT_HIT,               \
-         "Truncates the newest of a Region's LevelDB files")                                       \
+         "Truncates a Region's newest data file")                                                  \
     VERB(DISK_TORN_WRITE, "disk.torn_write", HOLDS, DISK, PARAM_BIT(REGION),                       \
          PARAM_BIT(FILES) | PARAM_BIT(ZONE), PROCESS_START, EFFECT_HIT,                            \
          "Kills a Region halfway through its next write to the disk",                              \
@@ -345,8 +345,8 @@ struct scenario_phrase {
          "Closes the open shards of the table's stream, and opens a child shard for each")         \
     VERB(RANGE_SPLIT, "range.split", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(TABLE),            \
          PARAM_BIT(KEY), HEAL_ALL, EFFECT_HIT,                                                     \
-         "Splits each of the table's key ranges (partitions) in half. With `key`, splits only at " \
-         "that key")                                                                               \
+         "Splits each of the table's partitions in half. With `key`, splits only that key's "      \
+         "partition")                                                                              \
     VERB(TRANSACTION_HOLD, "transaction.hold", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(DELAY), \
          0, HEAL_ALL, EFFECT_CONFIRMED,                                                            \
          "Makes a Region's transactions lock their items for at least `delay`",                    \
@@ -361,16 +361,16 @@ struct scenario_phrase {
          .phrase = {"reads began to lag in ", "", SEVERITY_OTHER})                                 \
     VERB(ZONE_STOP, "zone.stop", HOLDS, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,   \
          EFFECT_CONFIRMED,                                                                         \
-         "Stops one Availability Zone of a Region. Some writes stall until another zone takes "    \
-         "over",                                                                                   \
+         "Stops one Availability Zone. Writes that this zone handles stall until another zone "    \
+         "takes over",                                                                             \
          .flags = VERB_STOPS_PART, .phrase = {"a zone of ", " was stopped", SEVERITY_OTHER})       \
     VERB(ZONE_WIPE, "zone.wipe", ONCE, ITEMS, PARAM_BIT(REGION) | PARAM_BIT(ZONE), 0, HEAL_ALL,    \
          EFFECT_CONFIRMED,                                                                         \
-         "Erases one zone's copy of the data. The Region rebuilds it from the other two zones")    \
+         "Erases one Availability Zone's data. The Region restores it from the other two zones")   \
     VERB(METADATA_STOP, "metadata.stop", HOLDS, ITEMS, PARAM_BIT(REGION), 0, HEAL_ALL,             \
          EFFECT_CONFIRMED,                                                                         \
-         "Stops a Region's metadata service. Calls such as DescribeTable fail. Reads and writes "  \
-         "work only on tables that a client has already used in that Region",                      \
+         "Stops a Region's table metadata service. Calls such as DescribeTable fail. Reads and "   \
+         "writes work only on tables that a client has already used in that Region",               \
          .flags = VERB_STOPS_PART,                                                                 \
          .phrase = {"the metadata service of ", " was stopped", SEVERITY_OTHER})                   \
     VERB(STORE_CUT, "store.cut", HOLDS, STORE, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -421,8 +421,7 @@ struct scenario_phrase {
          .phrase = {"replication from ", " was delayed", SEVERITY_OTHER})                          \
     VERB(API_DELAY, "api.delay", HOLDS, CLIENTS, PARAM_BIT(REGION) | PARAM_BIT(DELAY),             \
          PARAM_BIT(JITTER) | PARAM_BIT(PERCENT) | PARAM_BIT(OPERATIONS) | PARAM_BIT(TABLE),        \
-         HEAL_ALL, EFFECT_HIT,                                                                     \
-         "Carries requests out at once, but holds their responses back for `delay`",               \
+         HEAL_ALL, EFFECT_HIT, "Executes requests at once, but delays their responses by `delay`", \
          .flags = VERB_REFUSES_CLIENTS | VERB_OF_API | VERB_DELAY_IN_MS,                           \
          .phrase = {"", " began to respond slowly", SEVERITY_CUT_OFF})                             \
     VERB(DNS_FAIL, "dns.fail", HOLDS, CLIENTS, PARAM_BIT(REGION), 0, HEAL_ALL, EFFECT_HIT,         \
@@ -431,7 +430,7 @@ struct scenario_phrase {
          .flags = VERB_REFUSES_CLIENTS | VERB_STOPS_WRITES,                                        \
          .phrase = {"DNS failed for ", "", SEVERITY_CUT_OFF})                                      \
     VERB(UNDO, "undo", ONCE, FAULTS, PARAM_BIT(FAULT), 0, HEAL_ALL, EFFECT_ENDED,                  \
-         "Ends the earlier fault whose `id` you give in `fault`", .flags = VERB_ENDS_OTHERS)       \
+         "Ends one fault. Set `fault` to that fault's `id`", .flags = VERB_ENDS_OTHERS)            \
     VERB(HEAL_ALL, "heal-all", ONCE, FAULTS, 0, 0, HEAL_ALL, 0, "Ends all faults",                 \
          .flags = VERB_ENDS_OTHERS)
 

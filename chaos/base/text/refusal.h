@@ -14,17 +14,18 @@
 // clang-format off
 #define REFUSAL_MAP(X)                                                                             \
     X(BAD_VALUE, 400, "A value, a parameter or the request's body is invalid.")                    \
-    X(CONFLICTING_OPTIONS, 400, "Two options exclude each other, or one needs another.")           \
+    X(CONFLICTING_OPTIONS, 400,                                                                    \
+      "Two options cannot be combined, or an option requires another that is missing.")            \
     X(BAD_FILE, 400,                                                                               \
       "An input file, such as a template, cannot be read or has a mistake. A mistake in the "      \
       "cluster's configuration file gives `bad_setting` instead.")                                 \
-    X(TOO_MANY, 400, "The request exceeds a limit, such as the number of thresholds in a report.") \
+    X(TOO_MANY, 400, "The request exceeds a limit, for example by naming too many tables.")        \
     X(FOREIGN_REQUEST, 403,                                                                        \
       "The request looks like a browser's cross-site request, or its host name is not allowed. "   \
       "To allow a host name, use `up --allow-host`.")                                              \
     X(UPSTREAM_NOT_ALLOWED, 403,                                                                   \
-      "A Toxiproxy proxy's `upstream` must be a port of the cluster. To allow another port, use "  \
-      "`up --allow-port`.")                                                                        \
+      "A Toxiproxy proxy's `upstream` is not one of the cluster's ports, and the control API "     \
+      "listens beyond loopback. To allow the port, use `up --allow-port`.")                        \
     X(LINK_IS_FIXED, 403,                                                                          \
       "You tried to delete a Toxiproxy proxy that links two Regions, or to change its "            \
       "addresses.")                                                                                \
@@ -39,20 +40,18 @@
       "The cluster is busy, for example with `tidemark heal` or with loading tables. Try again "   \
       "later.")                                                                                    \
     X(IN_A_RUN, 409,                                                                               \
-      "A drill or a scenario controls this cluster. Meanwhile, the cluster refuses requests "      \
-      "such as stop, reset and heal.")                                                             \
+      "A drill or a scenario controls this cluster, which therefore refuses requests such as "     \
+      "stop, reset and heal.")                                                                     \
     X(LIMIT_REACHED, 409,                                                                          \
       "The cluster has too many faults, recorded operations or Regions. The message gives the "    \
       "limit.")                                                                                    \
     X(NO_SERVICE, 409,                                                                             \
-      "The command needs your service. Either the cluster was started without `--service`, or "    \
-      "the chosen Region runs no instance of the service.")                                        \
+      "The cluster has no `--service`, or the chosen Region runs no instance of your service.")    \
     X(NOT_ENABLED, 409,                                                                            \
       "The cluster was started without an option that the request needs, such as `--dax` or "      \
       "`--allow-reset`.")                                                                          \
     X(NOT_BEGUN, 409,                                                                              \
-      "The request comes too early. For example, it asks for the result of a test run that has "   \
-      "not ended.")                                                                                \
+      "The search or the run has not reached the step that the request needs.")                    \
     X(REGION_NOT_RUNNING, 409, "The Region is dead, paused or starting.")                          \
     X(ROUTING_CONTROL, 409,                                                                        \
       "You cannot switch this ARC routing control: a safety rule forbids it, or the fault "        \
@@ -69,8 +68,8 @@
       "from the first page.")                                                                      \
     X(BODY_TOO_LARGE, 413, "The request's body is too large for this path.")                       \
     X(ASSERTION_FAILED, 417,                                                                       \
-      "You asked with `assert=true`, and your test should fail. For example, a threshold is not "  \
-      "met, or the result is incomplete.")                                                         \
+      "The request has `assert=true`, and the assertion failed. For example, a threshold was "     \
+      "missed, or the result is incomplete.")                                                      \
     X(FAILED, 500,                                                                                 \
       "Tidemark accepted the request, but could not complete it. The message says why.")           \
     X(REGION_REFUSED, 500, "The control API passed the request on to a Region, which refused it.") \
@@ -98,8 +97,8 @@
     X(NO_REPLICA, 0,                                                                               \
       "The drill would take down a Region whose tables have no replicas in other Regions.")        \
     X(NO_HOME_RULES, 0,                                                                            \
-      "A drill option such as `--routed` needs [home rules](home-rules.md). At least one rule "    \
-      "must give items a home in the Region that the drill takes down.")                           \
+      "An option such as `drill --routed` needs [home rules](home-rules.md). There are none, or "  \
+      "none makes the failing Region a home.")                                                     \
     X(THRESHOLD_NOT_JUDGED, 0,                                                                     \
       "A drill's threshold applies to none of the chosen outages. For example, `--rpo` does not "  \
       "apply to the outage `hang`.")

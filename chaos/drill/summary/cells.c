@@ -3,7 +3,9 @@
 
 #include "chaos/drill/summary/comparison.h"
 
+#include "chaos/base/text/json_get.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 
 /* "3.0 s", "1 to 2", "at least 5" */
 static struct phrase range_text(enum scenario_metric metric, struct range range)
@@ -65,7 +67,7 @@ static void print_failover(const struct row *row, struct buf *to)
         buf_append_text(to, facts_no_recovery(row->stayed_ns).text);
     else if (row->failover_kind == ROW_TIMED)
         buf_printf(to, "%s%s", range_text(METRIC_FAILOVER, row->failover).text,
-                   row->failover_is_wait ? " (longest wait)" : "");
+                   row->failover_is_wait ? " (slowest operation)" : "");
     else
         buf_append_text(to, row->failover_kind == ROW_CRASHED ? "program crashed" : "no errors");
 }
@@ -147,16 +149,30 @@ static void print_result(const struct row *row, struct buf *to)
         buf_append_text(to, comparison_result_text(row));
 }
 
+static bool has_waived(const struct row *row, enum scenario_check check)
+{
+    rows_each(run, row_runs(row))
+        json_each(problem, run->checks[check].problems)
+            if (json_object_get(problem, "waiver") != NULL)
+                return true;
+    return false;
+}
+
+/* Lists the checks that have not passed, and those that have passed only by a waiver. */
 static void print_checks(const struct row *row, struct buf *to)
 {
-    for (enum check_result result = CHECK_FAILED; result > CHECK_PASSED; result--) {
+    static const enum check_result results[] = {CHECK_FAILED, CHECK_UNKNOWN, CHECK_PASSED};
+    for (size_t i = 0; i < array_len(results); i++) {
+        const bool passed = results[i] == CHECK_PASSED;
         uint32_t count = 0;
         for (enum scenario_check check = 0; check < CHECK_COUNT; check++) {
             if (row->checks[check].problems == NULL ||
-                comparison_check_result(row, check) != result)
+                comparison_check_result(row, check) != results[i] ||
+                (passed && !has_waived(row, check)))
                 continue;
             if (count++ == 0)
-                buf_printf(to, "%s%s:", to->len > 0 ? "; " : "", row_check_results[result]);
+                buf_printf(to, "%s%s:", to->len > 0 ? "; " : "",
+                           passed ? "waived" : row_check_results[results[i]]);
             buf_printf(to, "%s %s", count > 1 ? "," : "", scenario_check_infos[check].name);
         }
     }

@@ -94,6 +94,7 @@ class Waivers(unittest.TestCase):
         self.assertEqual([waiver["covered"] for waiver in summary["waivers"]], [["crash"], ["crash"], [], []])
         self.assertEqual((summary["conclusion"], self.cases()), ("pass", dict.fromkeys(CHECKS)))
         self.assertGreater(summary["rows"][0]["figures"]["lost_updates"], 0)
+        self.assertEqual(summary["rows"][0]["cells"]["checks"], "waived: recovery, overwrites")
         self.assertEqual(self.place.run("chaos", "recheck", "out/crash", "--out", "again")[0], PASS)
         notes.one(notes.of_run(self.place.folder / "again"), "waived", waiver="overwrites=likes")
 

@@ -149,13 +149,13 @@ void summary_setup(struct summary *summary)
     if (!evidence->of_options || evidence->began_ns == 0)
         return;
     bool has_failures = outcome_has_operations(outcome) && add_names(summary);
+    if (has_failures || evidence->fault_count == 0)
+        add_unfound(summary); /* before the failed health checks, which it may explain */
     add_never_healthy(summary);
     summary_throttling(summary, NOTE_EARLY_THROTTLING,
                        (struct user_span){0, evidence->fault_count > 0 ? evidence->faults[0].from_ns
                                                                        : evidence->ended_ns});
     add_unused(summary);
-    if (has_failures || evidence->fault_count == 0)
-        add_unfound(summary);
     summary_events(summary, EVIDENCE_SETUP_TABLE_NOTE, NOTE_TABLES_NOTE);
 }
 

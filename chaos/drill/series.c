@@ -106,7 +106,9 @@ static void on_line(void *context, struct bytes line)
         return;
     *text++ = 0;
     if (json_object_get(job->series->causes, code) == NULL)
-        tell(job->series, text_phrase("%s, early warning", job->name.text).text, text);
+        tell(job->series,
+             text_phrase("%s is still running, but shows a likely problem", job->name.text).text,
+             text);
     json_object_set_new_nocheck(job->series->causes, code, json_true());
 }
 
@@ -140,7 +142,10 @@ static void take_row(struct job *job, int code)
     job->finished = true;
     series->futile |= (job == series->jobs && !job->row.began) ||
                       refutes_waiver(series->options->waivers, &job->row);
-    tell(series, job->name.text, comparison_result_text(&job->row));
+    tell(series, job->name.text,
+         job->row.overloaded && !job->repeated && !series->futile
+             ? "no result yet, because this machine was overloaded; it will run again later"
+             : comparison_result_text(&job->row));
 }
 
 static void on_exited(void *context, int code, int signal)
@@ -239,9 +244,8 @@ static void start_jobs(struct series *series)
         series->running++;
         series->has_room = false;
         tell(series, job->name.text,
-             job->repeated
-                 ? "running it again with no other outage, because the machine was overloaded"
-                 : text_phrase("started (%s)", job->outage->about).text);
+             job->repeated ? "started again, now that it has the machine to itself"
+                           : text_phrase("started (%s)", job->outage->about).text);
     }
 }
 

@@ -208,9 +208,10 @@ NOTE(REFUSED_PORTS, WARNING, CLUE, "Sandbox",
      "Put this line at the top level of your file: {line}. Or use --allow-port. "
      SANDBOX_OPT_OUT ".")
 NOTE(SANDBOX_UNUSED, WARNING, CLUE, "Sandbox",
-     "No call of your service or program reached DynamoDB. They ran in the sandbox, where AWS's "
-     "own host names lead to the cluster, and AWS_ENDPOINT_URL_DYNAMODB is not set.",
-     "Give your SDK no endpoint there. " SANDBOX_OPT_OUT ".")
+     "No call of your service or program reached DynamoDB.",
+     "If your code sets an endpoint for DynamoDB, remove it. Your code runs in a sandbox, in which "
+     "AWS's usual host names lead to Tidemark, and AWS_ENDPOINT_URL_DYNAMODB is not set. "
+     SANDBOX_OPT_OUT ".")
 NOTE(NO_LOOKUP_FAILED, CAVEAT, UNTESTED, "Untested",
      "No DNS lookup failed during the DNS outage of {regions}. The program may have cached the "
      "address, as a JVM does for 30 s, or may have its own endpoint setting.",
@@ -248,8 +249,8 @@ NOTE(EARLY_FAILURES, WARNING, SETUP, "Set-up",
      "Even before the outage, {count} of {total} operation[|s] named {name} failed< ({errors,})>.")
 NOTE(NEVER_HEALTHY, WARNING, SETUP, "Set-up",
      "In {regions}, every health check< of {path}> failed, even before the outage.",
-     "Look for a typo in its path, and read the service's log. A health check also fails if it is "
-     "too slow.")
+     "The service's log may say why: the path may be wrong, or its handler may fail or be too "
+     "slow.")
 #define THROTTLED "table {table} in {region} ran out of capacity at {rate} {kind} a second"
 NOTE(EARLY_THROTTLING, WARNING, SETUP, "Set-up",
      "Before the outage, " THROTTLED ", retries included.")
@@ -307,10 +308,10 @@ NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
 NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx status. Tidemark "
      "counts those neither as errors nor as successes.")
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
-     "{count} request[|s] from your service to DynamoDB in {region} failed without a successful "
+     "{count} call[|s] from your service to DynamoDB in {region} failed without a successful "
      "retry, while users kept getting successes. Your service may be hiding errors, so Tidemark "
-     "does not count that time as recovered.",
-     "If your code ignores such a failure, return a 5xx instead.")
+     "does not count it as recovered while its calls fail.",
+     "If your code ignores a failed call, return a 5xx to the user instead.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
@@ -460,13 +461,13 @@ CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> kept passing while
       "<Make {path} read the table in its own Region each time, with a short timeout, no retry and "
       "no cached result.><The health check only opens a connection. Give the service a path that "
       "reads its table, and name that path in `--health`.{-no_path}>")
-CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only some of the time in "
+CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only now and then in "
       "{region}: {failed} of {checks} times during the outage.< Users were sent back there "
-      "{returns} time[|s].>< So no user moved, because that takes {in_a_row} failure[|s] in a row."
-      "< Like Route 53, Tidemark runs {checkers} health checkers, and nearly all of them must see "
-      "that many failures in a row.>>",
-      "Make the health check fail if many recent calls to the table have failed or needed retries. "
-      "Keep it failing until those calls have worked for a while.")
+      "{returns} time[|s].>< No user moved, because a health checker reports a Region as "
+      "unhealthy only after {in_a_row} failure[|s] in a row.< As in Route 53, over four fifths of "
+      "the {checkers} checkers must report that at the same time.>>",
+      "Base the health check on your service's recent calls to the table, such as those of the "
+      "last 10 s. Make it fail for as long as several of them have failed or needed a retry.")
 CAUSE(CAUSE_MOVED_LATE, "Users left {region} too late for your objective of {threshold}. The "
       "health checks took {detection} to mark it as unhealthy<, and DNS caches took {caches} "
       "more>.", "<Do not cache the health check's result: it still passed for {passing} of the "
@@ -477,11 +478,11 @@ CAUSE(CAUSE_SWITCHED_LATE, "Users left {region} too late for your objective of {
       "Switch the control sooner, or lower the DNS TTL (now {ttl}).")
 CAUSE(CAUSE_RUNBOOK_FAILED, "The runbook has failed, so the users stayed in {region}.",
       "Fix the runbook first.")
-CAUSE(CAUSE_RUNBOOK_IN_VAIN, "The runbook has ended without an error, but the users stayed in "
-      "{region}<: {record} follows the routing control {control}>.",
-      "Make sure that it switches the "
-      "failed Region's control off and a standby's on, and that each record has its own Region's "
-      "control.")
+CAUSE(CAUSE_RUNBOOK_IN_VAIN, "Your runbook ended without an error, but the users stayed in "
+      "{region}<: the record {record} follows the routing control {control}>.",
+      "A runbook moves users by switching routing controls in Application Recovery Controller "
+      "(ARC). Make it turn the failed Region's control off, and a standby Region's control on. "
+      "Each DNS record must follow its own Region's control.")
 CAUSE(CAUSE_ALARM_QUIET, "The health check {check} stayed healthy while requests in {region} "
       "failed or hung, so no user moved to another Region.", "Make its alarm on {metric} fire for "
       "these requests. A dead Region publishes no metrics, so treat missing data as breaching, or "
@@ -495,11 +496,12 @@ CAUSE(CAUSE_ALARM_LATE, "Users left {region} too late for your objective of {thr
       "more>.", "Give its alarm fewer or shorter periods, or lower the DNS TTL (now {ttl}).")
 #define FLAW(code, ...) CAUSE(CAUSE_ROUTE_##code, \
      "{-region}<{-record}><{-check}><{-why}>" __VA_ARGS__)
-FLAW(ONE_REGION, "{record} has no other record beside it that leads out of {region}, so Route 53 "
-     "cannot move any user.", "Add a record of the same name for another Region. If each Region "
-     "deploys the template, give each one's values with --parameters REGION:NAME=VALUE.")
-FLAW(UNCHECKED, "{record} has no health check, so Route 53 keeps its users in {region}.",
-     "Give it a health check of that Region's own endpoint.")
+FLAW(ONE_REGION, "The record {record} leads to {region}, and no record of the same name leads "
+     "elsewhere. So Route 53 cannot move any user.",
+     "Add a record of the same name for another Region. If each Region deploys the template, give "
+     "each one's values with --parameters REGION:NAME=VALUE.")
+FLAW(UNCHECKED, "The record {record} has no health check, so Route 53 keeps its users in {region}.",
+     "Give that record a health check that calls your service in the record's own Region.")
 FLAW(ALIAS, "The alias {record} does not evaluate its target's health, so Route 53 keeps its users "
      "in {region}.", "Set its EvaluateTargetHealth to true.")
 FLAW(DISABLED, "The health check {check} is disabled, so Route 53 keeps the users of {record} in "
@@ -518,8 +520,8 @@ FLAW(SHARED_NAME,
      "Point the check at a domain name that always leads to its own Region.")
 FLAW(NEVER_PASSES, "The health check {check} of {record} never passes on AWS<: {why}>.",
      "Let it request a path of your service that the internet can reach.")
-FLAW(SAME_REGION, "{record} leads to {region}, like each other record of its name, so Route 53 "
-     "cannot move any user.", "Let it lead to another Region's own endpoint.")
+FLAW(SAME_REGION, "The record {record} leads to {region}, like each other record of its name, so "
+     "Route 53 cannot move any user.", "Let it lead to another Region's own endpoint.")
 FLAW(CALCULATED, "The calculated check {check} of {record} stays healthy when {region} fails, "
      "because enough of its children do.", "Raise its HealthThreshold.")
 FLAW(GATEWAY, "The health of {record} is only that of API Gateway or a load balancer, which stays "
@@ -577,15 +579,16 @@ CAUSE(CAUSE_EARLY_FAILBACK, "Traffic returned to {region} too early after the ou
       "< New writes in {region} overwrote {overwritten} write[|s] from another Region that had not "
       "replicated yet.>",
       "<Fail back, or let the health check pass, only when real operations succeed in that Region "
-      "again. {-failed}>Before you fail back, stop the writes in the other Region, and wait until "
-      "they have replicated.")
+      "again. {-failed}>If you fail back by hand, first stop the writes in the other Region, and "
+      "wait until they have replicated. If failback is automatic, write each item in only one "
+      "Region, or use a strongly consistent table.")
 CAUSE(CAUSE_OVERWRITES, "{count} write[ was|s were] overwritten, because another Region wrote the "
       "same item before [it|they] had replicated there.", "Before you write an item in another "
       "Region, wait until its earlier writes have replicated there. The run's report.html lists "
       "the overwritten writes.")
 CAUSE(CAUSE_LAG, "Replication was {count} write[|s] behind.",
       "Set an RPO that is longer than your replication lag, or use a strongly consistent table.")
-CAUSE(CAUSE_UNACKNOWLEDGED, "At least {count} write[|s] took effect although the program saw an "
+CAUSE(CAUSE_UNACKNOWLEDGED, "At least {count} write[|s] took effect although your code got an "
       "error or a timeout.< {repeated} then took effect again in a retry.>")
 CAUSE(CAUSE_STRAYS,
       "{count} write[|s] went to another Region, although the item's home Region was available.",
@@ -730,9 +733,10 @@ DOUBT(REGION_BYPASSED, REMARK,
       "DynamoDB in {regions} got no request, although your service there served users during the "
       "fault.", "Make each instance call DynamoDB in its own Region, which is in AWS_REGION.")
 DOUBT(PERHAPS_HIDDEN, REASON,
-      "DynamoDB requests failed, and no retry succeeded. But users got good responses meanwhile, "
-      "so the service may be hiding errors.",
-      "Return a 5xx when a request fails, or retry it in another Region.")
+      "Some calls to DynamoDB failed without a successful retry, but no user got an error at that "
+      "time. So your service may be hiding errors.",
+      "When a call to DynamoDB fails, return a 5xx to the user, or retry the call in another "
+      "Region.")
 DOUBT(HISTORY_FORGOTTEN, REASON,
       "The cluster no longer remembers its oldest faults or tables, so the counts leave out that "
       "time.", "Choose a shorter --since, or run `tidemark reset` before the next test.")
@@ -1037,10 +1041,11 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
 
 /* ---- What only a drill's summary lists as not tested ---- */
 
-NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "Your requests or operations had no id, so Tidemark "
-     "could not check that each one was stored exactly once.", "If you drill a service, put `{id}` "
-     "into a request, in a value that the service stores. If you drill a program, run its "
-     "operations through a helper such as `tidemark.load`, and store the id that each one gets.")
+NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark could not match your operations to the items "
+     "that they stored, so it did not check that each operation was stored exactly once.",
+     "<Put `{id}` into a request, in a value that your service stores.{-of_service}>"
+     "<Run each operation through a client helper such as `tidemark.load`. The helper passes your "
+     "code an id: store that id in the item.{-of_program}>")
 NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark did not test {names} with a change of "
       "Region between steps, because the two Regions never served users at the same time after "
       "the outage.",

@@ -253,10 +253,11 @@ static void read_replica(struct definition *definition, const struct node *map, 
     if (replica == NULL)
         return;
     if (replica->described && definition->resource != NULL)
-        reader_fail(definition->reader, map,
-                    "%s is listed twice; the stack's Region is %s, and --parameters "
-                    "AWS::Region=NAME changes that",
-                    region_id_name(region), region_id_name(definition->scope->region));
+        reader_fail(
+            definition->reader, map,
+            "%s is listed twice; give each replica a Region of its own. If one of them "
+            "uses AWS::Region, that stands for %s; change it with --parameters AWS::Region=NAME",
+            region_id_name(region), region_id_name(definition->scope->region));
     replica->described = definition->resource != NULL;
     read_own_settings(definition, map, replica);
     definition_read_reads(definition, map, replica);

@@ -210,7 +210,7 @@ static void tell_audit(const struct audit *audit, struct aws_span span, json_t *
         buf_printf(&text,
                    "%s %s has handled %s of table %s. Handled twice or more: %s%s. "
                    "Never handled: %s%s. "
-                   "Handled and then lost: %s%s.",
+                   "Handled, but the write was then lost: %s%s.",
                    span.ended ? "Function" : "So far, function", audit->function,
                    text_counted(counts->handled, "change").text, buf_text(&table),
                    counts->perhaps_twice > 0 ? "at least " : "", text_count(counts->twice).text,

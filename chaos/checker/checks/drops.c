@@ -34,10 +34,10 @@ void check_of_drops(struct check_finding *finding)
 {
     const struct outcome *outcome = finding->outcome;
     check_take_harm(
-        finding, HARM_DROPPED, "stored fewer items than such operations did before the outage",
+        finding, HARM_DROPPED,
+        "stored nothing, or less than such an operation always stored before the outage",
         "Look for a write error that your code ignores, and return an error to the user instead. "
-        "If "
-        "a background worker does the write, the worker must retry it, even after a crash.");
+        "If a background worker does the write, the worker must retry it, even after a crash.");
     for (uint32_t i = 0; i < outcome->check_count;
          i++) /* its verdict only repeats these problems */
         finding->outcome->checks[i].waived |= outcome->checks[i].checker == CHECKER_OPERATIONS;

@@ -42,11 +42,10 @@ void check_of_duplicates(struct check_finding *finding)
     if (finding->outcome->evidence->journeys.count > 0)
         check_take_harm(
             finding, HARM_DUPLICATED,
-            "wrote more than such journeys did before the outage: an extra item, or an extra ADD "
-            "to a counter",
+            "stored something twice, by writing an extra item or by adding to a counter again",
             "Use the request's idempotency key as the item's key, so that a retry writes the same "
             "item. Checking for an earlier try is not enough, because its write may not have "
-            "replicated yet. Give an ADD a condition that fails on a retry.");
+            "replicated yet. For a counter, give its update a condition that fails on a retry.");
     else
         check_take_harm(finding, HARM_DUPLICATED,
                         "stored more items than such operations did before the outage",

@@ -12,9 +12,12 @@
     "Write each item in one Region at a time: give each item a home Region, let users return to "  \
     "a Region only after replication has caught up, or use a strongly consistent table."
 #define OWN_JOURNEY_ADVICE                                                                         \
-    "If both writes are tries of one step, make them identical: a PutItem without a "              \
-    "ConditionExpression, a new timestamp or a random value. It is then harmless which one wins. " \
-    "Otherwise send all writes of an item to one Region, or use a strongly consistent table."
+    "If the second write is a retry, make it write exactly the same item as the first, so that "   \
+    "it "                                                                                          \
+    "does not matter which one wins: use a plain PutItem, and generate no new timestamp or "       \
+    "random "                                                                                      \
+    "value. Otherwise send all writes of an item to one Region, or use a strongly consistent "     \
+    "table."
 
 struct table_damage {
     uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */
@@ -130,9 +133,9 @@ static void add_damage(struct check_finding *finding, const char *table, const u
     if (harmless > 0)
         text = outcome_text(
             finding->outcome,
-            "%s The total of overwritten writes also has %s that this check "
-            "allows: writes that the outage had stranded, or that an identical write replaced.",
-            text, text_count(harmless).text);
+            "%s This leaves out %s that the outage had stranded or that an identical write "
+            "replaced, because those do not fail the drill.",
+            text, text_counted(harmless, "more overwritten write").text);
     check_add(finding, (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count,
                                               text, ADVICE, .metric = metric});
 }
@@ -145,16 +148,16 @@ static void add_own_journeys(struct check_finding *finding, const char *table,
         outcome_has_table_threshold(outcome, METRIC_LOST_UPDATES, table) ||
         outcome_has_table_threshold(outcome, METRIC_MISSING, table))
         return;
-    check_add(
-        finding,
-        (struct check_problem){
-            CHECK_FAILED, table, damage->by_own_journey,
-            outcome_text(outcome,
-                         "In table %s, journeys overwrote %s of their own. Such a journey wrote "
-                         "one item in two Regions, before its first write had replicated. %s",
-                         table, text_counted(damage->by_own_journey, "successful write").text,
-                         journey_story_tell(outcome, damage->journey).text),
-            OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});
+    check_add(finding,
+              (struct check_problem){
+                  CHECK_FAILED, table, damage->by_own_journey,
+                  outcome_text(
+                      outcome,
+                      "A journey wrote an item of the table \"%s\" in one Region, and again in "
+                      "another before the first write had replicated. This overwrote %s in all. %s",
+                      table, text_counted(damage->by_own_journey, "successful write").text,
+                      journey_story_tell(outcome, damage->journey).text),
+                  OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});
 }
 
 void check_of_overwrites(struct check_finding *finding)

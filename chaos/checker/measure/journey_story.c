@@ -98,10 +98,9 @@ struct journey_story journey_story_tell(struct outcome *outcome, const struct op
     if (count == 0)
         return story;
     buf_printf(&text, "%s began %.1f s into the run",
-               row->crosses
-                   ? "Tidemark moved one user to the other Region in the middle of a journey, as "
-                     "can happen when users return after an outage. That journey"
-                   : "For example, one such journey",
+               row->crosses ? "Tidemark moves some users to the other Region in the middle of a "
+                              "journey, as can happen after an outage. For example, this journey"
+                            : "For example, this journey",
                (double)numbers_since(outcome->evidence->began_ns, requests[0]->start_ns) / 1e9);
     const uint32_t first = count > REQUESTS_SHOWN_MAX ? count - REQUESTS_SHOWN_MAX : 0;
     for (uint32_t i = 0; i < count; i++) {
@@ -118,7 +117,8 @@ struct journey_story journey_story_tell(struct outcome *outcome, const struct op
         story.was_stale = miss.write != NULL && i + 1 == count;
         if (miss.write != NULL)
             buf_printf(
-                &text, " The journey's write to table %s in %s had %snot yet replicated to %s.",
+                &text,
+                " The journey's write to the table \"%s\" in %s had %snot yet replicated to %s.",
                 outcome->versions->names[miss.write->table].text,
                 region_name(outcome, history_writer(miss.write)), miss.is_certain ? "" : "perhaps ",
                 region_name(outcome, requests[i]->region));

@@ -82,9 +82,9 @@ static void write_texts(struct comparison *comparison, struct finding *finding)
     struct buf names cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
     json_each(name, finding->outages)
         buf_printf(&names, "%s%s", name_at > 0 ? ", " : "", json_string_value(name));
-    buf_append_text(&text, finding->problem->text);
     if (json_array_size(finding->outages) > 1 && !is_told_alike(comparison->rows, finding->problem))
-        buf_printf(&text, " (These figures are from the outage \"%s\".)", finding->row->name);
+        buf_printf(&text, "Take \"%s\" as an example. ", finding->row->name);
+    buf_append_text(&text, finding->problem->text);
     finding->accept = comparison_waiver_line(comparison, finding->problem);
     finding->names = bytes_copy_text(&comparison->arena, buf_view(&names));
     finding->text = bytes_copy_text(&comparison->arena, buf_view(&text));

@@ -88,8 +88,7 @@ static void append_result(const struct objective *objective, const json_t *names
         else
             comparison_append_names(json_array_get(names, result), to);
     }
-    buf_append_text(
-        to, of_some ? ". The other outages lose no data, or delay replication on purpose." : ".");
+    buf_append_text(to, of_some ? ". The RPO does not apply to the other outages." : ".");
 }
 
 static void append_worst_time(struct worst worst, struct buf *to)
@@ -99,10 +98,12 @@ static void append_worst_time(struct worst worst, struct buf *to)
     const struct range time =
         shown != NULL ? shown->objectives[OBJECTIVE_RTO].time : (struct range){0};
     if (worst.stayed != NULL)
-        buf_printf(
-            to,
-            " In \"%s\", operations were still failing or hanging when the outage ended after %s.",
-            worst.stayed->name, facts_outage_text(worst.stayed->stayed_ns).text);
+        buf_printf(to, " In \"%s\", operations were still %s when the outage ended after %s.",
+                   worst.stayed->name,
+                   worst.stayed->operations > 0 && worst.stayed->failed_operations == 0
+                       ? "hanging"
+                       : "failing or hanging",
+                   facts_outage_text(worst.stayed->stayed_ns).text);
     else if (shown != NULL && size_of(time) > 0)
         buf_printf(to, " The longest %sfailover took %s, in \"%s\".", worst.open ? "measured " : "",
                    facts_range_text(METRIC_FAILOVER, time).text, shown->name);
@@ -136,8 +137,9 @@ static void append_worst_loss(struct worst worst, struct buf *to)
         buf_printf(to, " In \"%s\", the number of lost or stranded writes is %s.", worst.run->name,
                    count.text);
     else
-        buf_printf(to, " In \"%s\", %s write%s had not replicated, and the oldest was %s old.",
-                   worst.run->name, count.text, own->count.most == 1 ? "" : "s", age.text);
+        buf_printf(
+            to, " At worst, in \"%s\", %s write%s had not replicated, and the oldest was %s old.",
+            worst.run->name, count.text, own->count.most == 1 ? "" : "s", age.text);
     if (worst.lag_ns != 0)
         buf_printf(to, " This assumes a replication lag of %s.",
                    facts_text(METRIC_RPO_TIME, (double)worst.lag_ns).text);

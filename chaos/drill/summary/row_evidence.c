@@ -173,13 +173,15 @@ static void add_remarks(struct row_reader *reader, bool has_setup)
 {
     const struct outcome *outcome = reader->outcome;
     struct row *row = reader->row;
+    const struct scenario_workload *workload = &outcome->scenario->workload;
     json_t *notes cleanup(json_decrefp) = json_copy(outcome->notes);
     if (row->outage->fails_connects && row->began && !untested_uses_endpoints(outcome) &&
         !untested_lacks_sandbox(outcome))
         json_array_append_new(notes, note_new(NOTE_CONNECTS_UNTESTED));
     if (outcome->affected.successes == 0 && outcome->evidence->tally.promised > 0 &&
         outcome->operations.figures.counts[OPERATION_OK] > 0)
-        json_array_append_new(notes, note_new(NOTE_IDS_UNTESTED));
+        json_array_append_new(notes, note_new(NOTE_IDS_UNTESTED, scenario_has_sender(workload),
+                                              !scenario_has_sender(workload)));
     json_t *uncrossed cleanup(json_decrefp) = list_uncrossed(outcome);
     if (json_array_size(uncrossed) > 0)
         json_array_append_new(notes, note_new(NOTE_CROSSINGS_UNTESTED, json_incref(uncrossed)));

@@ -86,8 +86,7 @@ static bool add_causes(struct finder *finder, const struct check_problem *proble
             text_new("%s %s", json_get_text(cause, "code"), summary_subject(cause));
         row_append_sentence(finder->exit == OUTCOME_WRONG ? problem->text : "", &text);
         buf_printf(&text, "%s%s%s", text.len > 0 ? " " : "",
-                   finder->check == CHECK_USER ? "Tidemark cannot tell why, but saw this: " : "",
-                   text_of(cause));
+                   finder->check == CHECK_USER ? "One possible cause: " : "", text_of(cause));
         struct row_problem *added = add_problem(finder, key, cause, &text);
         any = true;
         if (added == NULL)

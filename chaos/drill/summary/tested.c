@@ -135,8 +135,13 @@ static void append_routing(const struct scenario *scenario, struct buf *to)
         append_records(scenario, to);
         return;
     }
-    buf_printf(to, "%s%s %s ", service->checkers > 1 ? "Each of " : "",
+    if (service->policy == SERVICE_MANUAL) {
+        buf_append_text(to, "Only your runbook moves users, whatever the health checks report.");
+        return;
+    }
+    buf_printf(to, "Tidemark plays Route 53's part with %s. %s %s ",
                text_counted(service->checkers, "health checker").text,
+               service->checkers > 1 ? "Each" : "It",
                service->health != NULL ? "requests" : "opens");
     text_line(bytes_text(service->health != NULL ? service->health : "a TCP connection"),
               NAME_BYTES_SHOWN, to);
@@ -155,7 +160,7 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
     buf_printf(to, "Each outage of %s lasts %s", json_get_text(comparison->settings, "lose"),
                json_get_text(comparison->settings, "for"));
     if (json_get_text(comparison->settings, "for_at_most") != NULL)
-        buf_printf(to, ", or up to %s if users have not recovered by then",
+        buf_printf(to, " (up to %s while users have not recovered, so that it outlasts your RTO)",
                    json_get_text(comparison->settings, "for_at_most"));
     if (repeat > 1)
         buf_printf(to, ", and its row shows the worst of %u runs", repeat);

@@ -80,9 +80,9 @@ static void add_affected(struct comparison *comparison)
     rows_each(row, comparison->rows)
         differs |= differs_from_table(row);
     char *text cleanup(text_release) = text_new(
-        "%sEach outage's folder lists such operations, as in %s/" REPORT_AFFECTED_NAME ".",
-        differs ? "The table's figures differ, because an operation can make several writes, and "
-                  "the table also counts the writes of failed operations and health checks. "
+        "%sEach outage's folder lists its affected operations, as in %s/" REPORT_AFFECTED_NAME ".",
+        differs ? "The columns above show other numbers because they count writes, including "
+                  "those of failed operations and health checks. "
                 : "",
         worst->folder);
     overview_add(&comparison->remarks, "plain", "Affected", text);
@@ -123,10 +123,10 @@ static void append_texts(json_t *texts, bool all, struct buf *to)
     if (all)
         return;
     append_names(everyone, to);
-    buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
     if (json_object_size(everyone) > 1)
-        buf_printf(to, " (These figures are from the outage \"%s\".)",
+        buf_printf(to, ", with the figures of \"%s\"",
                    json_object_iter_key(json_object_iter(everyone)));
+    buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
 }
 
 /* Gives each code one line: its texts after the rows that have them, and its advice once. */

@@ -43,16 +43,18 @@ static void add_waiver(struct comparison *comparison, const struct row_waiver *w
 {
     struct buf text cleanup(buf_deinit) = {0};
     json_t *outages = json_array();
-    buf_printf(&text, "Your waiver %s excused ", waiver->text);
     rows_each(row, comparison->rows) {
         const char *covered = find_covered(row, waiver);
         if (covered == NULL)
             continue;
-        buf_printf(&text, "%s \"%s\": %s", json_array_size(outages) == 0 ? "this. In" : " In",
-                   row->name, covered);
+        if (text.len == 0)
+            buf_printf(&text, "Your waiver \"%s\" keeps the following from failing the drill.",
+                       waiver->text);
+        buf_printf(&text, " In the outage \"%s\": %s", row->name, covered);
         json_array_append_new(outages, json_string(row->name));
     }
-    buf_append_text(&text, json_array_size(outages) == 0 ? "nothing, so you may not need it." : "");
+    if (text.len == 0)
+        buf_printf(&text, "Your waiver \"%s\" was not needed in this drill.", waiver->text);
     overview_add(&comparison->waivers, "plain", "Waived", buf_text(&text));
     json_t *line = json_array_get(comparison->waivers, json_array_size(comparison->waivers) - 1);
     note_set_text(line, "waiver", waiver->text);

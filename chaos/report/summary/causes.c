@@ -97,8 +97,9 @@ static void explain_check(struct summary *summary)
     for (size_t i = first; i < json_array_size(summary->notes); i++)
         note_set_text(
             json_array_get(summary->notes, i), "advice",
-            "Read your check's output to find the real cause. If your check should allow for "
-            "writes that the outage lost, it can read their list from the file $TIDEMARK_LOST.");
+            "Read your check's output, and fix what it reports. If it only misses writes that the "
+            "outage lost, let it skip them: the variable TIDEMARK_LOST names a file that lists "
+            "them.");
 }
 
 /* ---- A slow failover ---- */

@@ -1,7 +1,7 @@
 # What it teaches: each replica's stream has the writes of all Regions. A Lambda function that is deployed
 # to both Regions therefore fires twice for each write. When us-east-1 loses its disk, its function has also
 # acted on writes that no table has any more. `none` takes each batch; your function's URL can replace it.
-# What to look for: "Handled twice" and "Handled and then lost" in the verdict. Then try
+# What to look for: "Handled twice" and "the write was then lost" in the verdict. Then try
 # "us-east-1:notify=none": nothing is handled twice, but the changes after the loss are never handled.
 name: function-fires-twice
 about: A Lambda trigger in each Region handles each write twice

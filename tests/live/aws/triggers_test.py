@@ -262,7 +262,7 @@ class Faults(Triggers):
         self.write([22], EUROPE)
         self.command("wait", "triggers", "--regions", EUROPE)
         self.assertEqual(self.handled(EUROPE), [22])
-        self.assertRegex(self.output("report"), "Lost 7 writes.*Never handled: 5. Handled and then lost: 7.")
+        self.assertRegex(self.output("report"), "Lost 7 writes.*Never handled: 5.*then lost: 7.")
         self.command("heal")
         self.settle()
         self.expect_counts(handled=18, never=5, lost=7)

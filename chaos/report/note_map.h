@@ -209,9 +209,8 @@ NOTE(REFUSED_PORTS, WARNING, CLUE, "Sandbox",
      SANDBOX_OPT_OUT ".")
 NOTE(SANDBOX_UNUSED, WARNING, CLUE, "Sandbox",
      "No call of your service or program reached DynamoDB.",
-     "If your code sets an endpoint for DynamoDB, remove it. Your code runs in a sandbox, in which "
-     "AWS's usual host names lead to Tidemark, and AWS_ENDPOINT_URL_DYNAMODB is not set. "
-     SANDBOX_OPT_OUT ".")
+     "If its log shows no other cause, check whether it needs an endpoint for DynamoDB. It gets "
+     "none, because it runs in a sandbox and must use AWS's usual host names. " SANDBOX_OPT_OUT ".")
 NOTE(NO_LOOKUP_FAILED, CAVEAT, UNTESTED, "Untested",
      "No DNS lookup failed during the DNS outage of {regions}. The program may have cached the "
      "address, as a JVM does for 30 s, or may have its own endpoint setting.",
@@ -233,10 +232,11 @@ NOTE(COMMAND_MET_FAULT, WARNING, REMARK, "Faults", "{event}")
 
 /* ---- The users' operations ---- */
 
-NOTE(OPERATIONS_FAILED, FIGURE, SEEN, "Failover", "Operations failed from {first} to {last} after "
-      "the run began.< The recovery took {recovery} from the start of the outage.>")
+NOTE(OPERATIONS_FAILED, FIGURE, SEEN, "Failover",
+     "Operations failed from {first} to {last}< into the run{-of_run}>.< They worked again "
+     "{recovery} after the outage began.>")
 NOTE(OPERATION_WAITED, FIGURE, SEEN, "Failover",
-     "The slowest operation, {name}, took {duration}, and ended {last} after the run began.")
+     "The slowest operation, {name}, took {duration}, and ended at {last}< into the run{-of_run}>.")
 NOTE(OPERATION_NAME, FIGURE, HIDE, "Operations", "{name}: {count} in all,< {failed} failed"
      "< (first: {error})>,>< {rejected} rejected,>< {unfinished} unfinished,> longest wait "
      "{longest_wait}<, recovered after {recovery}><, no recovery seen{-unrecovered}>.")
@@ -309,9 +309,9 @@ NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx stat
      "counts those neither as errors nor as successes.")
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
      "{count} call[|s] from your service to DynamoDB in {region} failed without a successful "
-     "retry, while users kept getting successes. Your service may be hiding errors, so Tidemark "
-     "does not count it as recovered while its calls fail.",
-     "If your code ignores a failed call, return a 5xx to the user instead.")
+     "retry, while users kept getting successes.",
+     "Your service may be hiding errors, so the failover time includes the time in which those "
+     "calls failed. If your code ignores a failed call, return a 5xx to the user instead.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
@@ -461,7 +461,7 @@ CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> kept passing while
       "<Make {path} read the table in its own Region each time, with a short timeout, no retry and "
       "no cached result.><The health check only opens a connection. Give the service a path that "
       "reads its table, and name that path in `--health`.{-no_path}>")
-CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only now and then in "
+CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only some of the time in "
       "{region}: {failed} of {checks} times during the outage.< Users were sent back there "
       "{returns} time[|s].>< No user moved, because a health checker reports a Region as "
       "unhealthy only after {in_a_row} failure[|s] in a row.< As in Route 53, over four fifths of "

@@ -53,14 +53,16 @@ static void add_evidence(struct summary *summary)
     const struct recovery_figures *figures = &outcome->operations.figures;
     const struct recovery_failures *failures = &figures->longest;
     const struct operation *slowest = &figures->slowest;
+    const bool of_run = !outcome->evidence->excerpt; /* a cluster's moments are times of day */
     if (failures->to_ns != 0)
         note_add(summary, NOTE_OPERATIONS_FAILED, summary_moment(outcome, failures->from_ns).text,
-                 summary_moment(outcome, failures->to_ns).text,
+                 summary_moment(outcome, failures->to_ns).text, of_run,
                  failures->recovery_ns != RECOVERY_NEVER ? note_duration(failures->recovery_ns)
                                                          : NULL);
     if (slowest->wait_ns >= USER_PATIENCE_NS && slowest->wait_ns == figures->least_ns)
         note_add(summary, NOTE_OPERATION_WAITED, outcome->operations.naming.names[slowest->name],
-                 note_duration(slowest->wait_ns), summary_moment(outcome, slowest->end_ns).text);
+                 note_duration(slowest->wait_ns), summary_moment(outcome, slowest->end_ns).text,
+                 of_run);
 }
 
 static void add_names(struct summary *summary)

@@ -79,6 +79,7 @@ class Reported(ClusterTest):
         self.assertEqual((notes.limit(report, "failover")["code"], notes.doubts(report, "failover")),
                          ("limit_unknown", ["no_recovery"]))
         self.assertEqual(self.report()["exit_code"], PASS)
+        notes.one(report, "operations_failed", of_run=False)
 
     def test_a_name_that_stalls_and_one_that_only_sets_up(self):
         self.post(done("seed"), done(), done())

@@ -65,6 +65,9 @@ static void print_failover(const struct row *row, struct buf *to)
         return;
     if (row->failover_kind == ROW_STAYED)
         buf_append_text(to, facts_no_recovery(row->stayed_ns).text);
+    else if (row->failover_kind == ROW_TIMED && isinf(row->failover.most) &&
+             row->failover.least > 0)
+        buf_printf(to, "unknown (%s)", range_text(METRIC_FAILOVER, row->failover).text);
     else if (row->failover_kind == ROW_TIMED)
         buf_printf(to, "%s%s", range_text(METRIC_FAILOVER, row->failover).text,
                    row->failover_is_wait ? " (slowest operation)" : "");

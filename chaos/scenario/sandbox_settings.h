@@ -14,7 +14,7 @@ enum { SANDBOX_PORTS_MAX = 64, SANDBOX_NAME_BYTES_MAX = 253 };
 #define SANDBOX_PORTS_EXPECTED                                                                     \
     "expected up to %d ports, each from 1 to 65535, alone or as NAME:PORT"
 #define SANDBOX_OPT_OUT                                                                            \
-    "To do without the sandbox, set `sandbox: false`, or give a drill --no-sandbox"
+    "To turn the sandbox off, set `sandbox: false`, or run the drill with --no-sandbox"
 
 struct sandbox_port {
     char name[SANDBOX_NAME_BYTES_MAX + 1]; /* in lower case; empty: the port is of 127.0.0.1 */

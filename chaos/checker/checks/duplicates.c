@@ -45,7 +45,8 @@ void check_of_duplicates(struct check_finding *finding)
             "stored something twice, by writing an extra item or by adding to a counter again",
             "Use the request's idempotency key as the item's key, so that a retry writes the same "
             "item. Checking for an earlier try is not enough, because its write may not have "
-            "replicated yet. For a counter, give its update a condition that fails on a retry.");
+            "replicated yet. In place of a counter, store one item for each request, and count the "
+            "items.");
     else
         check_take_harm(finding, HARM_DUPLICATED,
                         "stored more items than such operations did before the outage",

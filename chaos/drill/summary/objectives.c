@@ -137,9 +137,8 @@ static void append_worst_loss(struct worst worst, struct buf *to)
         buf_printf(to, " In \"%s\", the number of lost or stranded writes is %s.", worst.run->name,
                    count.text);
     else
-        buf_printf(
-            to, " At worst, in \"%s\", %s write%s had not replicated, and the oldest was %s old.",
-            worst.run->name, count.text, own->count.most == 1 ? "" : "s", age.text);
+        buf_printf(to, " In \"%s\", %s write%s had not replicated, and the oldest was %s old.",
+                   worst.run->name, count.text, own->count.most == 1 ? "" : "s", age.text);
     if (worst.lag_ns != 0)
         buf_printf(to, " This assumes a replication lag of %s.",
                    facts_text(METRIC_RPO_TIME, (double)worst.lag_ns).text);

@@ -142,11 +142,8 @@ static void add_unexplained(struct finder *finder, const struct check_problem *p
     if (!failed)
         row_append_sentence(buf_text(&text), &finder->reason);
     if (seen.len > 0)
-        buf_printf(
-            &text,
-            " The failover time lasts until requests work again, and is never shorter than the "
-            "slowest request. Tidemark found no cause, but saw this: %s",
-            buf_text(&seen));
+        buf_printf(&text, " Tidemark found no cause, but this is what happened: %s",
+                   buf_text(&seen));
     char *key cleanup(text_release) =
         text_new("%s %d %s %s %s", scenario_check_infos[finder->check].name, problem->metric,
                  problem->subject != NULL ? problem->subject : "",

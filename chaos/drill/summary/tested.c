@@ -157,14 +157,18 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
         links = links != NULL ? links : row->assumed;
         by_chance = row->outage->by_chance && row->began ? row->name : by_chance;
     }
-    buf_printf(to, "Each outage of %s lasts %s", json_get_text(comparison->settings, "lose"),
+    buf_printf(to, "Each outage of %s lasts %s.", json_get_text(comparison->settings, "lose"),
                json_get_text(comparison->settings, "for"));
     if (json_get_text(comparison->settings, "for_at_most") != NULL)
-        buf_printf(to, " (up to %s while users have not recovered, so that it outlasts your RTO)",
-                   json_get_text(comparison->settings, "for_at_most"));
+        buf_printf(
+            to,
+            " If users have not recovered by then, Tidemark extends the outage to at most %s, "
+            "to see whether they recover within your RTO.",
+            json_get_text(comparison->settings, "for_at_most"));
     if (repeat > 1)
-        buf_printf(to, ", and its row shows the worst of %u runs", repeat);
-    buf_printf(to, ".%s%s", links != NULL ? " " : "", links != NULL ? links : "");
+        buf_printf(to, " Each row shows the worst of %u runs.", repeat);
+    if (links != NULL)
+        buf_printf(to, " %s", links);
     if (repeat == 1 && by_chance != NULL)
         buf_printf(to,
                    " The outage \"%s\" fails requests at random, so its result varies. To run each "

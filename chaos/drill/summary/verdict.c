@@ -57,20 +57,23 @@ static const struct row *add_harm(struct comparison *comparison, enum harm harm)
     return worst;
 }
 
-/* Whether the table shows another number of writes than the row has affected operations. */
-static bool differs_from_table(const struct row *row)
+/* Returns the column that has another number of writes than the row has affected operations; or
+ * NULL. */
+static const char *find_differing_column(const struct row *row)
 {
     const uint32_t unreplicated =
         row->affected[HARM_LOST][false] + row->affected[HARM_STRANDED][false];
     const uint32_t overwritten = row->affected[HARM_OVERWRITTEN][false];
-    return (unreplicated > 0 && unreplicated != row->lost.least) ||
-           (overwritten > 0 && overwritten != row->overwritten.least);
+    if (unreplicated > 0 && unreplicated != row->lost.least)
+        return "Lost or stranded";
+    return overwritten > 0 && overwritten != row->overwritten.least ? "Overwritten" : NULL;
 }
 
 static void add_affected(struct comparison *comparison)
 {
     const struct row *worst = NULL;
-    bool differs = false;
+    const char *column = NULL;
+    struct buf text cleanup(buf_deinit) = {0};
     for (enum harm harm = 0; harm < HARM_COUNT; harm++) {
         const struct row *row = add_harm(comparison, harm);
         worst = row != NULL && (worst == NULL || row_is_worse(row, worst)) ? row : worst;
@@ -78,14 +81,18 @@ static void add_affected(struct comparison *comparison)
     if (worst == NULL)
         return;
     rows_each(row, comparison->rows)
-        differs |= differs_from_table(row);
-    char *text cleanup(text_release) = text_new(
-        "%sEach outage's folder lists its affected operations, as in %s/" REPORT_AFFECTED_NAME ".",
-        differs ? "The columns above show other numbers because they count writes, including "
-                  "those of failed operations and health checks. "
-                : "",
-        worst->folder);
-    overview_add(&comparison->remarks, "plain", "Affected", text);
+        column = column != NULL ? column : find_differing_column(row);
+    if (column != NULL)
+        buf_printf(
+            &text,
+            "The column \"%s\" counts writes rather than operations, and includes the writes "
+            "of failed operations and health checks. So its numbers differ from these. ",
+            column);
+    buf_printf(&text,
+               "Each outage's folder lists its affected operations, as in %s/" REPORT_AFFECTED_NAME
+               ".",
+               worst->folder);
+    overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
 }
 
 json_t *comparison_object_under(json_t *object, const char *key)
@@ -124,7 +131,7 @@ static void append_texts(json_t *texts, bool all, struct buf *to)
         return;
     append_names(everyone, to);
     if (json_object_size(everyone) > 1)
-        buf_printf(to, ", with the figures of \"%s\"",
+        buf_printf(to, " (the numbers are those of \"%s\")",
                    json_object_iter_key(json_object_iter(everyone)));
     buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
 }

@@ -22,7 +22,7 @@ static const char *threshold_sentence(struct outcome *outcome, const struct outc
     if (scenario_metric_info(expect->metric)->unit == METRIC_UNIT_BOOL)
         return outcome_text(outcome, "The %s was missed.", subject);
     return outcome_text(outcome, "The %s was missed: %s %s%s.", subject,
-                        of_rto   ? "the time to recover was"
+                        of_rto   ? "the failover time was"
                         : of_rpo ? "the oldest write that had not replicated was"
                                  : "the run measured",
                         facts_range_text(expect->metric, found->range).text, of_rpo ? " old" : "");

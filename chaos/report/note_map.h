@@ -310,8 +310,9 @@ NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx stat
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
      "{count} call[|s] from your service to DynamoDB in {region} failed without a successful "
      "retry, while users kept getting successes.",
-     "Your service may be hiding errors, so the failover time includes the time in which those "
-     "calls failed. If your code ignores a failed call, return a 5xx to the user instead.")
+     "Your service may be hiding errors, so Tidemark treats those calls like failed user requests, "
+     "which can lengthen the failover time. If your code ignores a failed call, return a 5xx to "
+     "the user instead.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
@@ -556,8 +557,9 @@ CAUSE(CAUSE_TABLE_STAYED, "Writes to table {table} stayed in {region}, while tho
       "failed over.< The last failed write got a 5xx.{-server_error}>< The last failed write got "
       "no response.{-unanswered}>", "Fail over the writes to {table} as you do those to {other}. "
       "Look for a client that is fixed to {region}.")
-CAUSE(CAUSE_CALL_HUNG, "Calls to DynamoDB in {region} hung.< One request waited {request} for its "
-      "response.>< One attempt to connect lasted {connect}, including TCP's own retries.>",
+CAUSE(CAUSE_CALL_HUNG, "Calls to DynamoDB in {region} hung.< One call waited {request} for "
+      "DynamoDB's response.>< One attempt to connect hung for {connect}. Without a timeout, such "
+      "an attempt can outlast the outage.>",
       "<Set a short timeout for requests (`read_timeout` in boto3, `abortSignal` in JavaScript, "
       "`apiCallAttemptTimeout` in Java, `WithTimeout` in Go). {-request}><Set a short timeout for "
       "connecting (`connect_timeout` in boto3, `connectionTimeout` in JavaScript, "

@@ -253,11 +253,10 @@ static void read_replica(struct definition *definition, const struct node *map, 
     if (replica == NULL)
         return;
     if (replica->described && definition->resource != NULL)
-        reader_fail(
-            definition->reader, map,
-            "%s is listed twice; give each replica a Region of its own. If one of them "
-            "uses AWS::Region, that stands for %s; change it with --parameters AWS::Region=NAME",
-            region_id_name(region), region_id_name(definition->scope->region));
+        reader_fail(definition->reader, map,
+                    "%s is listed twice. Give each replica a Region of its own. Tidemark takes "
+                    "AWS::Region to be %s, unless you pass --parameters AWS::Region=NAME",
+                    region_id_name(region), region_id_name(definition->scope->region));
     replica->described = definition->resource != NULL;
     read_own_settings(definition, map, replica);
     definition_read_reads(definition, map, replica);

@@ -13,11 +13,9 @@
     "a Region only after replication has caught up, or use a strongly consistent table."
 #define OWN_JOURNEY_ADVICE                                                                         \
     "If the second write is a retry, make it write exactly the same item as the first, so that "   \
-    "it "                                                                                          \
-    "does not matter which one wins: use a plain PutItem, and generate no new timestamp or "       \
-    "random "                                                                                      \
-    "value. Otherwise send all writes of an item to one Region, or use a strongly consistent "     \
-    "table."
+    "it does not matter which one wins: use a plain PutItem, and generate no new timestamp or "    \
+    "random value. Otherwise send all writes of an item to one Region, or use a strongly "         \
+    "consistent table."
 
 struct table_damage {
     uint64_t overwritten[2], resurrected[2]; /* [1]: the doubtful ones */
@@ -130,12 +128,13 @@ static void add_damage(struct check_finding *finding, const char *table, const u
                      back         ? "came back"
                      : count == 1 ? "was overwritten"
                                   : "were overwritten");
-    if (harmless > 0)
-        text = outcome_text(
-            finding->outcome,
-            "%s This leaves out %s that the outage had stranded or that an identical write "
-            "replaced, because those do not fail the drill.",
-            text, text_counted(harmless, "more overwritten write").text);
+    if (harmless > 0 && !doubtful)
+        text = outcome_text(finding->outcome,
+                            "%s successful writes of table %s were overwritten. Only %s of them "
+                            "count%s as a failure, because the outage had stranded the rest, or an "
+                            "identical write replaced them.",
+                            text_count(count + harmless).text, table, text_count(count).text,
+                            count == 1 ? "s" : "");
     check_add(finding, (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count,
                                               text, ADVICE, .metric = metric});
 }

@@ -216,9 +216,9 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
             text_counted(parts[i].count, parts[i].noun).text, function->table, parts[i].rest);
         if (parts[i].stranded > 0)
             text = outcome_text(outcome,
-                                "%s This leaves out %s that the outage had stranded, because those "
-                                "do not fail the drill.",
-                                text, text_counted(parts[i].stranded, "more change").text);
+                                "%s That is also true of %s that the outage had stranded, but "
+                                "stranded changes do not fail the drill.",
+                                text, text_counted(parts[i].stranded, "change").text);
         check_add(finding, (struct check_problem){CHECK_FAILED, function->name, parts[i].count,
                                                   text, parts[i].advice, .metric = parts[i].metric,
                                                   .narrower = parts[i].narrower});

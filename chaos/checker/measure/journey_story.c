@@ -83,6 +83,16 @@ static void append_request(const struct outcome *outcome, const struct operation
     buf_printf(to, " in %s", region_name(outcome, request->region));
 }
 
+/* Whether one request follows another of its name, in a different Region. */
+static bool has_repeat(const struct operation *const *requests, uint32_t count)
+{
+    for (uint32_t i = 1; i < count; i++)
+        if (requests[i]->name == requests[i - 1]->name &&
+            requests[i]->region != requests[i - 1]->region)
+            return true;
+    return false;
+}
+
 struct journey_story journey_story_tell(struct outcome *outcome, const struct operation *row)
 {
     const struct operation_log *log = evidence_requests(outcome->evidence);
@@ -97,10 +107,13 @@ struct journey_story journey_story_tell(struct outcome *outcome, const struct op
             *array_add(requests, count, cap) = request;
     if (count == 0)
         return story;
-    buf_printf(&text, "%s began %.1f s into the run",
-               row->crosses ? "Tidemark moves some users to the other Region in the middle of a "
-                              "journey, as can happen after an outage. For example, this journey"
-                            : "For example, this journey",
+    if (row->crosses)
+        buf_append_text(&text, "Tidemark moves some users to the other Region in the middle of a "
+                               "journey, as can happen after an outage. ");
+    if (row->crosses && has_repeat(requests, count))
+        buf_append_text(&text, "It also sends a step with `retry` again in the new Region, as if "
+                               "the first response had been lost. ");
+    buf_printf(&text, "For example, this journey began %.1f s into the run",
                (double)numbers_since(outcome->evidence->began_ns, requests[0]->start_ns) / 1e9);
     const uint32_t first = count > REQUESTS_SHOWN_MAX ? count - REQUESTS_SHOWN_MAX : 0;
     for (uint32_t i = 0; i < count; i++) {

@@ -207,10 +207,9 @@ NOTE(REFUSED_PORTS, WARNING, CLUE, "Sandbox",
      "[is|are] outside the sandbox.",
      "Put this line at the top level of your file: {line}. Or use --allow-port. "
      SANDBOX_OPT_OUT ".")
-NOTE(SANDBOX_UNUSED, WARNING, CLUE, "Sandbox",
-     "No call of your service or program reached DynamoDB.",
-     "If its log shows no other cause, check whether it needs an endpoint for DynamoDB. It gets "
-     "none, because it runs in a sandbox and must use AWS's usual host names. " SANDBOX_OPT_OUT ".")
+NOTE(SANDBOX_UNUSED, WARNING, CLUE, "Sandbox", "DynamoDB got no call from your code.",
+     "Read your code's log first. If your code expects a custom endpoint for DynamoDB, remove that "
+     "setting, because the sandbox serves only AWS's usual host names. " SANDBOX_OPT_OUT ".")
 NOTE(NO_LOOKUP_FAILED, CAVEAT, UNTESTED, "Untested",
      "No DNS lookup failed during the DNS outage of {regions}. The program may have cached the "
      "address, as a JVM does for 30 s, or may have its own endpoint setting.",
@@ -232,7 +231,7 @@ NOTE(COMMAND_MET_FAULT, WARNING, REMARK, "Faults", "{event}")
 
 /* ---- The users' operations ---- */
 
-NOTE(OPERATIONS_FAILED, FIGURE, SEEN, "Failover",
+NOTE(OPERATIONS_FAILED, FIGURE, HIDE, "Failover",
      "Operations failed from {first} to {last}< into the run{-of_run}>.< They worked again "
      "{recovery} after the outage began.>")
 NOTE(OPERATION_WAITED, FIGURE, SEEN, "Failover",
@@ -255,8 +254,9 @@ NOTE(NEVER_HEALTHY, WARNING, SETUP, "Set-up",
 NOTE(EARLY_THROTTLING, WARNING, SETUP, "Set-up",
      "Before the outage, " THROTTLED ", retries included.")
 NOTE(TABLE_NOT_FOUND, WARNING, SETUP, "Set-up",
-     "A request used the table {table}, but there is no such table.< Existing tables: {tables}.>",
-     "Make your code use the name of an existing table.")
+     "Your code used the table \"{table}\", but there is no such table."
+     "< Existing tables: {tables}.>",
+     "Correct the name in your code, or in your template.")
 NOTE(TABLE_NOT_IN_REGION, WARNING, SETUP, "Set-up",
      "A request used the table {table} in a Region where it has no replica.",
      "Make it a global table with a replica in each Region.")
@@ -308,11 +308,10 @@ NOTE(USERS_SERVED, FIGURE, HIDE, "Users",
 NOTE(CLIENT_ERRORS, WARNING, HIDE, "Users", "{count} response[|s] had a 4xx status. Tidemark "
      "counts those neither as errors nor as successes.")
 NOTE(ERRORS_HIDDEN, CAVEAT, REMARK, "Users",
-     "{count} call[|s] from your service to DynamoDB in {region} failed without a successful "
-     "retry, while users kept getting successes.",
-     "Your service may be hiding errors, so Tidemark treats those calls like failed user requests, "
-     "which can lengthen the failover time. If your code ignores a failed call, return a 5xx to "
-     "the user instead.")
+     "{count} call[|s] from your service to DynamoDB in {region} failed for good, at a time when "
+     "users were getting successes.",
+     "Your service may be hiding errors, so the reported failover time counts that time as "
+     "downtime. If your code ignores a failed call, return a 5xx to the user instead.")
 NOTE(USERS_UNJUDGED, FIGURE, HIDE, "Users",
      "{-count}Requests that are not counted:< {waiting} still waiting,>< {left} cut off when the "
      "load ended,>< the messages of {upgraded} upgraded connection[|s]>.")
@@ -454,7 +453,7 @@ NOTE(DIVERGED, WARNING, HIDE, "Checked", "The Regions differ in the end.")
 #define CAUSE(code, ...) NOTE(code, CAUSE, REASON, "Cause", __VA_ARGS__)
 #define SETUP_FIRST "Fix the set-up first: the lines under \"Set-up\" show what failed."
 CAUSE(CAUSE_NAME_NEVER_WORKED, "{name} never succeeded, not even before the outage.", SETUP_FIRST)
-CAUSE(CAUSE_NEVER_HEALTHY, "The health check never passed in {regions}, so the routing had no "
+CAUSE(CAUSE_NEVER_HEALTHY, "The health check always failed in {regions}, so the routing had no "
       "healthy Region to move users to.", SETUP_FIRST)
 #undef SETUP_FIRST
 CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> kept passing while requests in "
@@ -464,14 +463,15 @@ CAUSE(CAUSE_HEALTH_GREEN, "{-checks}The health check< {path}> kept passing while
       "reads its table, and name that path in `--health`.{-no_path}>")
 CAUSE(CAUSE_HEALTH_FLAPS, "{-failed}The health check< {path}> failed only some of the time in "
       "{region}: {failed} of {checks} times during the outage.< Users were sent back there "
-      "{returns} time[|s].>< No user moved, because a health checker reports a Region as "
-      "unhealthy only after {in_a_row} failure[|s] in a row.< As in Route 53, over four fifths of "
-      "the {checkers} checkers must report that at the same time.>>",
-      "Base the health check on your service's recent calls to the table, such as those of the "
-      "last 10 s. Make it fail for as long as several of them have failed or needed a retry.")
+      "{returns} time[|s].>< No user moved, because that takes {in_a_row} failure[|s] in a row."
+      "< As in Route 53, {needed} of the {checkers} health checkers must each see such a streak at "
+      "the same time.>>",
+      "Make the health check fail whenever several of your service's calls to the table have "
+      "failed or needed a retry in the last 10 s.")
 CAUSE(CAUSE_MOVED_LATE, "Users left {region} too late for your objective of {threshold}. The "
-      "health checks took {detection} to mark it as unhealthy<, and DNS caches took {caches} "
-      "more>.", "<Do not cache the health check's result: it still passed for {passing} of the "
+      "health checks took {detection} to mark {region} as unhealthy<, and DNS caches took "
+      "{caches} more>.",
+      "<Do not cache the health check's result: it still passed for {passing} of the "
       "outage. >Lower the DNS TTL (now {ttl}), the health check's interval (now {interval}), or "
       "its failure threshold (now {in_a_row}).")
 CAUSE(CAUSE_SWITCHED_LATE, "Users left {region} too late for your objective of {threshold}. Its "
@@ -481,9 +481,9 @@ CAUSE(CAUSE_RUNBOOK_FAILED, "The runbook has failed, so the users stayed in {reg
       "Fix the runbook first.")
 CAUSE(CAUSE_RUNBOOK_IN_VAIN, "Your runbook ended without an error, but the users stayed in "
       "{region}<: the record {record} follows the routing control {control}>.",
-      "A runbook moves users by switching routing controls in Application Recovery Controller "
-      "(ARC). Make it turn the failed Region's control off, and a standby Region's control on. "
-      "Each DNS record must follow its own Region's control.")
+      "Your runbook must switch the routing controls of Application Recovery Controller (ARC): the "
+      "failed Region's control off, and a standby Region's control on.< Also make sure that each "
+      "record's health check uses the control of its own Region.{-record}>")
 CAUSE(CAUSE_ALARM_QUIET, "The health check {check} stayed healthy while requests in {region} "
       "failed or hung, so no user moved to another Region.", "Make its alarm on {metric} fire for "
       "these requests. A dead Region publishes no metrics, so treat missing data as breaching, or "
@@ -512,8 +512,8 @@ FLAW(INVERTED, "The health check {check} of {record} is inverted, so Route 53 se
 FLAW(WRONG_TARGET, "The health check {check} watches another Region than its record {record} leads "
      "to, so the users stay in {region}.", "Point each record's health check at that record's own "
      "Region.")
-FLAW(SAME_CHECK, "The record {record} has the same health check as the record for {region}, namely "
-     "{check}. So both records turn unhealthy together, and Route 53 moves no user.",
+FLAW(SAME_CHECK, "The record {record} shares the health check {check} with the record for "
+     "{region}. So both records turn unhealthy together, and Route 53 moves no user.",
      "Give each Region's record a health check of its own.")
 FLAW(SHARED_NAME,
      "The health check {check} of {record} calls the same domain name as your users. So it may "
@@ -533,13 +533,14 @@ FLAW(CONTROL,
      "follows {check}>.", "Name the command that switches them, with --runbook-failover "
      "or the key `runbook`. It must switch the failed Region off, and a standby on.")
 #undef FLAW
-CAUSE(CAUSE_OUTAGE_SHORT, "Your health checks and DNS TTL need up to {needed} to move all users, "
-      "but the outage lasted only {duration}.", "Make the outage longer than {needed}, with --for.")
+CAUSE(CAUSE_OUTAGE_SHORT, "The health checks and the DNS TTL need up to {needed} to move all "
+      "users, but the outage lasted only {duration}.",
+      "Make the outage longer. If you leave out --for, the drill chooses a length that is enough.")
 CAUSE(CAUSE_FAILED_ELSEWHERE, "Your service in {region} failed too, although the outage was in "
       "{lost}.< Its last failure there: {error}.>< Its calls to DynamoDB went to "
       "{lost}.{-called}>< That redirect counts as a failure, because the request was not "
       "redirected there before the outage.{-redirect}>",
-      "<Let each instance call DynamoDB in its own Region, which is in AWS_REGION.{-called}>"
+      "<Make each instance call DynamoDB in the Region that AWS_REGION names.{-called}>"
       "< {-called}{-redirect}><If the redirect leads to a login, make your sessions valid in all "
       "Regions.{-redirect}>")
 CAUSE(CAUSE_THROTTLED, "During the outage, " THROTTLED ", retries included.",
@@ -561,27 +562,28 @@ CAUSE(CAUSE_CALL_HUNG, "Calls to DynamoDB in {region} hung.< One call waited {re
       "DynamoDB's response.>< One attempt to connect hung for {connect}. Without a timeout, such "
       "an attempt can outlast the outage.>",
       "<Set a short timeout for requests (`read_timeout` in boto3, `abortSignal` in JavaScript, "
-      "`apiCallAttemptTimeout` in Java, `WithTimeout` in Go). {-request}><Set a short timeout for "
-      "connecting (`connect_timeout` in boto3, `connectionTimeout` in JavaScript, "
-      "`apiCallAttemptTimeout` in Java, `net.Dialer.Timeout` in Go). {-connect}>Also allow few "
+      "`apiCallAttemptTimeout` in Java, `context.WithTimeout` in Go). {-request}><Set a short "
+      "timeout for connecting (`connect_timeout` in boto3, `connectionTimeout` in JavaScript, "
+      "`apiCallAttemptTimeout` in Java, `net.Dialer.Timeout` in Go). {-connect}>Also limit the "
       "retries, because each retry can wait for the whole timeout.")
 CAUSE(CAUSE_RETRIES, "{-region}The SDK made {tries} attempts at one call to DynamoDB in {region}, "
       "which took {duration} in all.",
       "Allow fewer attempts: `total_max_attempts` in boto3, `maxAttempts` in JavaScript and Java, "
       "`WithRetryMaxAttempts` in Go.")
 CAUSE(CAUSE_BACKLOG, "A backlog built up during the outage: the response time of the operation "
-      "\"{operation}\" grew from {first} to {last}.< Single calls to {region} took up to {call}.>",
-      "Once a Region fails or is slow, send new calls straight to another one. Shorten the pauses "
-      "between retries, or do more work in parallel.")
+      "\"{operation}\" grew from {first} to {last}.< No single DynamoDB call to {region} took over "
+      "{call}.>",
+      "When a Region fails or is slow, send new calls straight to another Region. It also helps to "
+      "shorten the pauses between retries, or to run more calls in parallel.")
 CAUSE(CAUSE_NO_FAILOVER,
       "The program sent no request to another Region during the outage of {region}.",
       "Retry failed calls in another Region, and lower the SDK's number of retries.")
 CAUSE(CAUSE_EARLY_FAILBACK, "Traffic returned to {region} too early after the outage.< Once the "
       "Region was back, {failed} operation[|s] failed within {duration}< (last error: {error})>.>"
-      "< New writes in {region} overwrote {overwritten} write[|s] from another Region that had not "
-      "replicated yet.>",
+      "< Another Region still had unreplicated writes, and new writes in {region} overwrote "
+      "{overwritten} of them.>",
       "<Fail back, or let the health check pass, only when real operations succeed in that Region "
-      "again. {-failed}>If you fail back by hand, first stop the writes in the other Region, and "
+      "again. {-failed}>If you fail back by hand, first stop the writes in the standby Region, and "
       "wait until they have replicated. If failback is automatic, write each item in only one "
       "Region, or use a strongly consistent table.")
 CAUSE(CAUSE_OVERWRITES, "{count} write[ was|s were] overwritten, because another Region wrote the "
@@ -591,7 +593,8 @@ CAUSE(CAUSE_OVERWRITES, "{count} write[ was|s were] overwritten, because another
 CAUSE(CAUSE_LAG, "Replication was {count} write[|s] behind.",
       "Set an RPO that is longer than your replication lag, or use a strongly consistent table.")
 CAUSE(CAUSE_UNACKNOWLEDGED, "At least {count} write[|s] took effect although your code got an "
-      "error or a timeout.< {repeated} then took effect again in a retry.>")
+      "error or a timeout, so a retry may repeat [it|them].< {repeated} then took effect again "
+      "in a retry.>")
 CAUSE(CAUSE_STRAYS,
       "{count} write[|s] went to another Region, although the item's home Region was available.",
       "Write each item in its home Region. The run's report.html lists these writes.")
@@ -735,8 +738,8 @@ DOUBT(REGION_BYPASSED, REMARK,
       "DynamoDB in {regions} got no request, although your service there served users during the "
       "fault.", "Make each instance call DynamoDB in its own Region, which is in AWS_REGION.")
 DOUBT(PERHAPS_HIDDEN, REASON,
-      "Some calls to DynamoDB failed without a successful retry, but no user got an error at that "
-      "time. So your service may be hiding errors.",
+      "Some calls to DynamoDB failed for good, but users got no error at that time. Your service "
+      "may be hiding errors, so its responses do not show when it recovered.",
       "When a call to DynamoDB fails, return a 5xx to the user, or retry the call in another "
       "Region.")
 DOUBT(HISTORY_FORGOTTEN, REASON,
@@ -971,7 +974,7 @@ NOTE(JOURNEY_FAILS, VERDICT, FATAL, "", "{why}",
      "Fix that step first. The paths of save and expect lead into the response's JSON, or name a "
      "header. Tidemark checks the HTTP status itself.")
 NOTE(NO_CALL_WORKS, VERDICT, FATAL, "", "{why}",
-     "Fix the set-up first: check the names of the tables, and the Regions of your clients.")
+     "Fix the set-up first: check the table names and the Regions that your code uses.")
 NOTE(NO_REQUEST_SERVED, VERDICT, FATAL, "", "{why}",
      "Fix the set-up first: send requests that your service serves, with the headers of a login.")
 NOTE(NO_TABLE_CALLED, VERDICT, FATAL, "", "{why}",
@@ -1046,8 +1049,8 @@ PHRASE(LOSSES_COST, "{cost}<; with the other losses of this cluster, the count i
 NOTE(IDS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark could not match your operations to the items "
      "that they stored, so it did not check that each operation was stored exactly once.",
      "<Put `{id}` into a request, in a value that your service stores.{-of_service}>"
-     "<Run each operation through a client helper such as `tidemark.load`. The helper passes your "
-     "code an id: store that id in the item.{-of_program}>")
+     "<To get that check, run your operations with a helper such as `tidemark.load`, and store the "
+     "id that it passes to your code in each item.{-of_program}>")
 NOTE(CROSSINGS_UNTESTED, PHRASE, UNTESTED, "", "Tidemark did not test {names} with a change of "
       "Region between steps, because the two Regions never served users at the same time after "
       "the outage.",

@@ -94,6 +94,13 @@ static inline bool route_check_asks(const struct route_check *check)
     return check->type == ROUTE_HTTP || check->type == ROUTE_TCP;
 }
 
+/* How many checkers must find a target unhealthy. Route 53 counts it as healthy while over 18 % of
+ * them do. */
+static inline uint64_t route_checkers_needed(uint64_t checkers)
+{
+    return checkers - checkers * 18 / 100;
+}
+
 /* The check that the service's own settings describe. */
 struct route_check route_check_of(const struct service_settings *service, uint8_t region);
 /* False also if `statuses` has another form than above. */

@@ -7,8 +7,6 @@
 #include "chaos/history/items.h"
 #include "chaos/scenario/request_list.h"
 
-enum { HEALTHY_ABOVE_PERCENT = 18 }; /* of the checkers, as in Route 53 */
-
 static uint32_t answer_if(const struct routing *routing, uint32_t passing)
 {
     const bool is_manual = routing->settings->policy == SERVICE_MANUAL;
@@ -88,10 +86,10 @@ static void change(struct routing *routing, uint32_t passing, uint8_t on, uint64
 static bool is_voted_healthy(const struct routing *routing, uint8_t index)
 {
     const uint64_t checkers = routing->zone.checks[index].checkers;
-    uint64_t votes = 0;
+    uint64_t unhealthy = 0;
     for (uint32_t i = 0; i < checkers; i++)
-        votes += !routing->checkers[index][i].unhealthy;
-    return 100 * votes > HEALTHY_ABOVE_PERCENT * checkers;
+        unhealthy += routing->checkers[index][i].unhealthy;
+    return unhealthy < route_checkers_needed(checkers);
 }
 
 void routing_note_check(struct routing *routing, uint8_t index, uint32_t checker, bool passed,

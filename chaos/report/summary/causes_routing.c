@@ -74,6 +74,7 @@ static void add_flapping(const struct causes *causes)
     note_add(causes->summary, NOTE_CAUSE_HEALTH_FLAPS, seen->failed_checks, service->health,
              facts_region(causes->outcome, causes->lost), seen->checks, seen->returns,
              seen->unhealthy_ns == 0 ? service->threshold : 0,
+             route_checkers_needed(service->checkers),
              service->checkers > 1 ? service->checkers : 0);
 }
 

@@ -254,9 +254,9 @@ static void read_replica(struct definition *definition, const struct node *map, 
         return;
     if (replica->described && definition->resource != NULL)
         reader_fail(definition->reader, map,
-                    "%s is listed twice. Give each replica a Region of its own. Tidemark takes "
-                    "AWS::Region to be %s, unless you pass --parameters AWS::Region=NAME",
-                    region_id_name(region), region_id_name(definition->scope->region));
+                    "%s is listed twice, but each replica needs a Region of its own. If one "
+                    "replica uses `Ref: AWS::Region`, set that with --parameters AWS::Region=NAME",
+                    region_id_name(region));
     replica->described = definition->resource != NULL;
     read_own_settings(definition, map, replica);
     definition_read_reads(definition, map, replica);

@@ -39,9 +39,8 @@ static void copy(struct making *making, const char *key, const struct route53_re
                      : wiring_value(wiring, from, field, setting, otherwise));
     json_object_set_new(
         making->sources, key,
-        json_sprintf("%s%s",
-                     route53_has(from, field) ? "" : "AWS's default, because no value is set in ",
-                     wiring_place(wiring, from, from->values[field].line)));
+        json_sprintf(route53_has(from, field) ? "%s" : "AWS's default, because %s sets none",
+                     wiring_source(wiring, from, from->values[field].line)));
 }
 
 /* ---- Endpoints ---- */
@@ -408,7 +407,7 @@ void wiring_settle_checks(struct wiring *wiring, json_t *service)
             buf_printf(wiring->report,
                        WIRING_PREFIX "the health check's %s (%s=%s) comes from %s\n",
                        shared[i].shown_as, key, value,
-                       given != NULL ? "your own setting"
+                       given != NULL ? WIRING_GIVEN
                                      : json_get_text_or(sources, shared[i].of_check, "the files"));
         json_each(check, wiring->checks) {
             if (given != NULL && strcmp(key, "health") == 0 && json_has_text(check, "type", "tcp"))

@@ -200,9 +200,10 @@ static void note_ttl(struct walk *walk, const struct route53_resource *record,
     walk->ttl = strtod(ttl, NULL);
     walk->ttl_source =
         own != NULL
-            ? wiring_place(wiring, own, own->values[ROUTE53_TTL].line)
-            : wiring_text(wiring, "%s (assumed, because an alias record has no TTL of its own)",
-                          wiring_place(wiring, record, record->line));
+            ? wiring_source(wiring, own, own->values[ROUTE53_TTL].line)
+            : wiring_text(wiring,
+                          "an assumption, because the alias record %s has no TTL of its own",
+                          wiring_source(wiring, record, record->line));
     wiring_try(wiring, own != NULL ? own : record, json_pack("{s:s+}", "ttl", ttl, "s"));
 }
 
@@ -445,7 +446,7 @@ static void walk_files(struct walk *walk, json_t *service)
     if (given != NULL || walk->ttl >= 0)
         buf_printf(wiring->report, WIRING_PREFIX "the DNS TTL (ttl=%s) comes from %s\n",
                    json_get_text_or(service, "ttl", given),
-                   given ? "your own setting" : walk->ttl_source);
+                   given ? WIRING_GIVEN : walk->ttl_source);
     report_absent(wiring, wiring->error.len > 0 ? &wiring->error : wiring->report);
     route53_each(route, wiring->plans)
         if (find_unplayable(route) != NULL && route->kind == ROUTE53_RECORD && route->doubt != NULL)

@@ -35,6 +35,12 @@ const char *wiring_place(struct wiring *wiring, const struct route53_resource *r
     return wiring_text(wiring, "%s:%u: %.200s", route->file, line, route->name);
 }
 
+const char *wiring_source(struct wiring *wiring, const struct route53_resource *route,
+                          uint32_t line)
+{
+    return wiring_text(wiring, "%.200s (%s:%u)", route->name, route->file, line);
+}
+
 /* Drops a file's folders, but not those of SAM's built copy: its lines differ from those of the
  * user's file of the same name. */
 static const char *short_name(const char *file)

@@ -39,6 +39,10 @@ const char *wiring_text(struct wiring *wiring, const char *format, ...)
 /* "FILE:LINE: NAME" */
 const char *wiring_place(struct wiring *wiring, const struct route53_resource *route,
                          uint32_t line);
+/* Where a setting comes from, for the middle of a sentence: "NAME (FILE:LINE)" */
+const char *wiring_source(struct wiring *wiring, const struct route53_resource *route,
+                          uint32_t line);
+#define WIRING_GIVEN "your command line or tidemark.yaml, which override your templates"
 /* What a scenario and its reports call the resource. */
 const char *wiring_id(struct wiring *wiring, const struct route53_resource *route);
 void wiring_refuse_at(struct wiring *wiring, const struct route53_resource *route, uint32_t line,

@@ -84,7 +84,7 @@ class Template(unittest.TestCase):
             done = self.tidemark(code, *self.drill("t.yaml", QUICK, "--before", "300ms", "--for", f"{ttl + 3}s",
                                                    "--after", "300ms", "--failover", "4s", "--out", f"out{ttl}"))
             self.assertEqual(notes.limit(notes.of_run(self.folder / f"out{ttl}/crash"), "failover")["code"], verdict)
-            self.assertEqual(len(re.findall(rf"ttl={ttl}s\b.*t\.yaml:38: Records", done.stderr)), 1, done.stderr)
+            self.assertEqual(len(re.findall(rf"ttl={ttl}s\b.*Records \(\S*t\.yaml:38\)", done.stderr)), 1, done.stderr)
         self.template.unlink()
         self.tidemark(4, "chaos", "recheck", "out7/crash", "--out", "again")
 

@@ -137,7 +137,7 @@ static void the_output_of_real_tools_is_read(void **state)
          .wiring = "20s /health?deep=1 10s 3 (primary " US " (http " US " " US
                    ".example.com)) (secondary " EU " (http " EU " " EU ".example.com))"},
         {FIXTURES "failover.yaml", "45s /get/live 10s 2 " PAIR(" (http " US " " US ".example.com)"),
-         .named = "yaml:25: Check"},
+         .named = "Check (" FIXTURES "failover.yaml:25)"},
         {FIXTURES "stacks/cdk.out", NULL, .named = "name="},
         {FIXTURES "stacks/cdk.out", "30s /get/health 30s 3 " BOTH("http ", ""),
          .given = NAME("api")},
@@ -189,7 +189,7 @@ static void each_kind_of_check_is_read(void **state)
          "    Type: HTTP\r\n    IPAddress: " US
          "\r\n    ResourcePath: up\r\n    RequestInterval: '10.0'\r\n"
          "    Inverted: 'false'\r\n" MAIN_WITH("!GetAtt Probe.HealthCheckId"),
-         "5s /up 10s 3 " PAIR(" (http " US ")"), .named = "f.yaml:8: Probe"},
+         "5s /up 10s 3 " PAIR(" (http " US ")"), .named = "Probe (f.yaml:8)"},
         {CHECKED("<<: {" ASKS(US ".test") "}"), .wiring = OWN_TCP},
         {CHECKED(HTTP ", Inverted: True, Regions: [a, b, c]"),
          .wiring = "5s / 30s 3 " PAIR(" (true http " US " 6)")},
@@ -262,7 +262,7 @@ static void targets_are_followed_to_their_regions(void **state)
          .wiring = "5s 30s 3 (" EU " " EU " (tcp " EU " a.test))"},
         {STACK(MAIN(ALIAS("own.test", "false"))
                    RECORD("Own", "Name: own.test., TTL: 300, ResourceRecords: [" US ".test]")),
-         "300s " PAIR(""), .named = "f.yaml:4: Own"},
+         "300s " PAIR(""), .named = "Own (f.yaml:4)"},
         {STACK(MAIN(ALIAS("w.test", "true"))
                    RECORD("W", "Name: w.test, SetIdentifier: a, Weight: 7, " TO(US ".test"))),
          .wiring = "5s (primary w.test true) (secondary " EU ") (7 " US ")"},

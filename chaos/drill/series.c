@@ -106,8 +106,7 @@ static void on_line(void *context, struct bytes line)
         return;
     *text++ = 0;
     if (json_object_get(job->series->causes, code) == NULL)
-        tell(job->series,
-             text_phrase("%s is still running, but shows a likely problem", job->name.text).text,
+        tell(job->series, text_phrase("a likely problem in the outage \"%s\"", job->name.text).text,
              text);
     json_object_set_new_nocheck(job->series->causes, code, json_true());
 }

@@ -89,6 +89,6 @@ void drill_note_short_outage(const struct drill_plan *plan, const struct service
     if (service->regions != 0 && drill_ms_of(plan->down) < ns / MS_NS)
         fprintf(stderr,
                 "note: the routing needs up to %g s to move all users, but the outage lasts %s: "
-                "use --for %" PRIu64 "s\n",
+                "to leave a margin, use --for %" PRIu64 "s\n",
                 (double)ns / 1e9, plan->down, room_ms(ns) / 1000);
 }

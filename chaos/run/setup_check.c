@@ -96,7 +96,8 @@ static void stop_if_nothing_works(struct run *run, bool at_once)
         is_throttled(run))
         stop(run, EVIDENCE_SETUP_CAPACITY, "the load was throttled before the outage");
     else if (attempts_all_failed(calls) && (at_once || has_lasted(run, calls)))
-        stop(run, EVIDENCE_SETUP_CALLS, "every call to AWS was rejected, even before the outage");
+        stop(run, EVIDENCE_SETUP_CALLS,
+             "Tidemark rejected every call of your AWS SDK, even before the outage");
     else if (find_failing_journey(run, at_once) != NULL)
         stop_for_journey(run, find_failing_journey(run, at_once));
     else if (attempts_all_failed(&operations) &&

@@ -134,7 +134,7 @@ void instance_reap(struct instance *instance, int flags)
     else
         fail(instance, text_new("ended by itself with exit code %d%s", code,
                                 instance->has_answered ? ""
-                                : code != 0            ? ", before it answered"
+                                : code != 0            ? " during start-up"
                                             : ": its command must stay in the foreground"));
 }
 

@@ -127,7 +127,7 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
                         struct buf *to)
 {
     if (counts->twice_regions != 0) {
-        buf_append_text(to, " It fired for the same write in ");
+        buf_append_text(to, " The function fired for the same write in ");
         if (__builtin_popcountll(counts->twice_regions) > 2)
             buf_append_text(to, "two or more of ");
         name_regions(audit, counts->twice_regions, to);
@@ -135,8 +135,8 @@ static void tell_causes(const struct audit *audit, const struct change_counts *c
     }
     if (counts->twice_expired > 0)
         buf_printf(to,
-                   " It fired in several Regions for %s, because each replica deletes such an item "
-                   "or receives its deletion.",
+                   " The function fired in several Regions for %s, because each replica deletes "
+                   "such an item or receives its deletion.",
                    text_counted(counts->twice_expired, "expired item").text);
     if (counts->repeated > 0)
         buf_printf(to, " It got %s again in the same Region.",

@@ -34,8 +34,7 @@ void check_of_drops(struct check_finding *finding)
 {
     const struct outcome *outcome = finding->outcome;
     check_take_harm(
-        finding, HARM_DROPPED,
-        "stored nothing, or less than such an operation always stored before the outage",
+        finding, HARM_DROPPED, "stored no item, or fewer items than usual",
         "Look for a write error that your code ignores, and return an error to the user instead. "
         "If a background worker does the write, the worker must retry it, even after a crash.");
     for (uint32_t i = 0; i < outcome->check_count;

@@ -41,11 +41,11 @@ void check_of_duplicates(struct check_finding *finding)
     check_repeats(finding);
     if (finding->outcome->evidence->journeys.count > 0)
         check_take_harm(
-            finding, HARM_DUPLICATED, "stored something twice, such as a second copy of an item",
+            finding, HARM_DUPLICATED, "stored more than usual, as if a step had run twice",
             "Use the request's idempotency key as the item's key, so that a retry writes the same "
             "item. Checking for an earlier try is not enough, because its write may not have "
-            "replicated yet. In place of a counter, store one item for each request, and count the "
-            "items.");
+            "replicated yet. If you increment a counter, store one item for each request instead, "
+            "and count the items.");
     else
         check_take_harm(finding, HARM_DUPLICATED,
                         "stored more items than such operations did before the outage",

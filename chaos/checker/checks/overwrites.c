@@ -122,19 +122,18 @@ static void add_damage(struct check_finding *finding, const char *table, const u
     if (count == 0 || outcome_has_table_threshold(finding->outcome, metric, table) ||
         (!back && outcome_has_table_threshold(finding->outcome, METRIC_MISSING, table)))
         return;
+    const uint64_t total = doubtful ? count : count + harmless;
     const char *text =
-        outcome_text(finding->outcome, "%s%s of table %s %s.", doubtful ? "Perhaps " : "",
-                     text_counted(count, back ? "deleted item" : "successful write").text, table,
+        outcome_text(finding->outcome, "%s%s in the table \"%s\" %s.", doubtful ? "Perhaps " : "",
+                     text_counted(total, back ? "deleted item" : "successful write").text, table,
                      back         ? "came back"
-                     : count == 1 ? "was overwritten"
+                     : total == 1 ? "was overwritten"
                                   : "were overwritten");
-    if (harmless > 0 && !doubtful)
+    if (total > count)
         text = outcome_text(finding->outcome,
-                            "%s successful writes of table %s were overwritten. Only %s of them "
-                            "count%s as a failure, because the outage had stranded the rest, or an "
-                            "identical write replaced them.",
-                            text_count(count + harmless).text, table, text_count(count).text,
-                            count == 1 ? "s" : "");
+                            "%s The drill allows %s of them, which were stranded or replaced by an "
+                            "identical write. It fails for the other %s.",
+                            text, text_count(harmless).text, text_count(count).text);
     check_add(finding, (struct check_problem){doubtful ? CHECK_UNKNOWN : CHECK_FAILED, table, count,
                                               text, ADVICE, .metric = metric});
 }
@@ -147,16 +146,16 @@ static void add_own_journeys(struct check_finding *finding, const char *table,
         outcome_has_table_threshold(outcome, METRIC_LOST_UPDATES, table) ||
         outcome_has_table_threshold(outcome, METRIC_MISSING, table))
         return;
-    check_add(finding,
-              (struct check_problem){
-                  CHECK_FAILED, table, damage->by_own_journey,
-                  outcome_text(
-                      outcome,
-                      "A journey wrote an item of the table \"%s\" in one Region, and again in "
-                      "another before the first write had replicated. This overwrote %s in all. %s",
-                      table, text_counted(damage->by_own_journey, "successful write").text,
-                      journey_story_tell(outcome, damage->journey).text),
-                  OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});
+    check_add(
+        finding,
+        (struct check_problem){
+            CHECK_FAILED, table, damage->by_own_journey,
+            outcome_text(outcome,
+                         "A journey wrote the same item in two Regions, before its first write had "
+                         "replicated. So the table \"%s\" discarded %s. %s",
+                         table, text_counted(damage->by_own_journey, "successful write").text,
+                         journey_story_tell(outcome, damage->journey).text),
+            OWN_JOURNEY_ADVICE, .metric = SCENARIO_METRIC_COUNT});
 }
 
 void check_of_overwrites(struct check_finding *finding)

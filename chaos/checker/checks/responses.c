@@ -16,7 +16,7 @@ static const struct cause {
     const char *code, *advice;
 } stale_read = {"stale_read",
                 "A user can reach the other Region before their write does. If an item is missing "
-                "in your Region, read it from the other one. Or use a strongly consistent table."},
+                "locally, read it from the other Region. Or use a strongly consistent table."},
   local_state =
       {"local_state",
        "Do not keep sessions in a server's memory, where the other Region cannot see them. "

@@ -8,9 +8,8 @@
 #include "conflict/base/array.h"
 
 #define FILTER_ADVICE                                                                              \
-    "A Region's stream also has the other Regions' writes. So store the writing Region in each "   \
-    "item, and give the function a trigger in each Region that filters for that Region's own "     \
-    "writes."
+    "Each Region's stream carries the writes of all Regions. So store AWS_REGION in each item "    \
+    "that you write, and give each Region a trigger with a filter for its own name."
 
 struct trigger_damage { /* changes, but `new_twice` counts items */
     uint64_t never, several, new_twice, elsewhere;
@@ -211,14 +210,16 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
     for (size_t i = 0; i < array_len(parts); i++) {
         if (parts[i].count == 0 || outcome_has_threshold(outcome, parts[i].metric))
             continue;
-        const char *text = outcome_text(
-            outcome, "Function %s %s %s of table %s%s.", function->name, parts[i].verb,
-            text_counted(parts[i].count, parts[i].noun).text, function->table, parts[i].rest);
+        const char *text =
+            outcome_text(outcome, "Function %s %s %s of table %s%s.", function->name, parts[i].verb,
+                         text_counted(parts[i].count + parts[i].stranded, parts[i].noun).text,
+                         function->table, parts[i].rest);
         if (parts[i].stranded > 0)
             text = outcome_text(outcome,
-                                "%s That is also true of %s that the outage had stranded, but "
-                                "stranded changes do not fail the drill.",
-                                text, text_counted(parts[i].stranded, "change").text);
+                                "%s The drill allows %s of them, which the outage had stranded. It "
+                                "fails for the other %s.",
+                                text, text_count(parts[i].stranded).text,
+                                text_count(parts[i].count).text);
         check_add(finding, (struct check_problem){CHECK_FAILED, function->name, parts[i].count,
                                                   text, parts[i].advice, .metric = parts[i].metric,
                                                   .narrower = parts[i].narrower});

@@ -108,12 +108,12 @@ struct journey_story journey_story_tell(struct outcome *outcome, const struct op
     if (count == 0)
         return story;
     if (row->crosses)
-        buf_append_text(&text, "Tidemark moves some users to the other Region in the middle of a "
-                               "journey, as can happen after an outage. ");
+        buf_append_text(&text, "Tidemark moves some journeys to the other Region halfway, because "
+                               "that can happen to real users after an outage. ");
     if (row->crosses && has_repeat(requests, count))
-        buf_append_text(&text, "It also sends a step with `retry` again in the new Region, as if "
-                               "the first response had been lost. ");
-    buf_printf(&text, "For example, this journey began %.1f s into the run",
+        buf_append_text(&text, "If a step has `retry`, Tidemark repeats that step after the move, "
+                               "as if the response had been lost. ");
+    buf_printf(&text, "Here is one journey that went wrong, %.1f s into the run",
                (double)numbers_since(outcome->evidence->began_ns, requests[0]->start_ns) / 1e9);
     const uint32_t first = count > REQUESTS_SHOWN_MAX ? count - REQUESTS_SHOWN_MAX : 0;
     for (uint32_t i = 0; i < count; i++) {

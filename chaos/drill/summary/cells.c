@@ -66,8 +66,8 @@ static void print_failover(const struct row *row, struct buf *to)
     if (row->failover_kind == ROW_STAYED)
         buf_append_text(to, facts_no_recovery(row->stayed_ns).text);
     else if (row->failover_kind == ROW_TIMED && isinf(row->failover.most) &&
-             row->failover.least > 0)
-        buf_printf(to, "unknown (%s)", range_text(METRIC_FAILOVER, row->failover).text);
+             row->objectives[OBJECTIVE_RTO].result == OBJECTIVE_UNKNOWN)
+        buf_append_text(to, "unknown"); /* a low bound would look like a quick failover */
     else if (row->failover_kind == ROW_TIMED)
         buf_printf(to, "%s%s", range_text(METRIC_FAILOVER, row->failover).text,
                    row->failover_is_wait ? " (slowest operation)" : "");
@@ -113,8 +113,13 @@ static void print_dropped(const struct row *row, struct buf *to)
 
 static void print_overwritten(const struct row *row, struct buf *to)
 {
-    if (has_figures(row))
-        buf_append_text(to, range_text(METRIC_LOST_UPDATES, row->overwritten).text);
+    if (!has_figures(row))
+        return;
+    buf_append_text(to, range_text(METRIC_LOST_UPDATES, row->overwritten).text);
+    if (row->outage != NULL && row->overwritten.least > 0 &&
+        row->checks[CHECK_OVERWRITES].problems != NULL &&
+        comparison_check_result(row, CHECK_OVERWRITES) == CHECK_PASSED)
+        buf_append_text(to, " (allowed)");
 }
 
 static void print_check(const struct row *row, struct buf *to)

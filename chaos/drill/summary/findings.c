@@ -77,17 +77,21 @@ static bool is_told_alike(struct rows rows, const struct row_problem *shown)
     return true;
 }
 
+/* Names the outages. If their texts differ, the one that the finding quotes stands apart. */
 static void write_texts(struct comparison *comparison, struct finding *finding)
 {
-    struct buf names cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
+    struct buf names cleanup(buf_deinit) = {0};
+    const bool apart =
+        json_array_size(finding->outages) > 1 && !is_told_alike(comparison->rows, finding->problem);
+    uint32_t count = 0;
+    if (apart)
+        buf_printf(&names, "%s (and similarly ", finding->row->name);
     json_each(name, finding->outages)
-        buf_printf(&names, "%s%s", name_at > 0 ? ", " : "", json_string_value(name));
-    if (json_array_size(finding->outages) > 1 && !is_told_alike(comparison->rows, finding->problem))
-        buf_printf(&text, "Take \"%s\" as an example. ", finding->row->name);
-    buf_append_text(&text, finding->problem->text);
+        if (!apart || strcmp(json_string_value(name), finding->row->name) != 0)
+            buf_printf(&names, "%s%s", count++ > 0 ? ", " : "", json_string_value(name));
+    buf_append_text(&names, apart ? ")" : "");
     finding->accept = comparison_waiver_line(comparison, finding->problem);
     finding->names = bytes_copy_text(&comparison->arena, buf_view(&names));
-    finding->text = bytes_copy_text(&comparison->arena, buf_view(&text));
 }
 
 void comparison_add_findings(struct comparison *comparison)

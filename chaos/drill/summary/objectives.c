@@ -120,7 +120,7 @@ static void append_routing(const json_t *settings, struct buf *to)
                    : json_has_text(settings, "routing", "route53") ? "Route 53's usual settings"
                                                                    : "your own Route 53 records");
     if (delay != NULL)
-        buf_printf(to, " The failover times include your runbook's delay of %s.", delay);
+        buf_printf(to, " Your runbook was started %s into each outage.", delay);
 }
 
 static void append_worst_loss(struct worst worst, struct buf *to)
@@ -129,16 +129,17 @@ static void append_worst_loss(struct worst worst, struct buf *to)
         worst.run != NULL ? &worst.run->objectives[OBJECTIVE_RPO] : NULL;
     if (own == NULL || !own->count.measured)
         return;
+    const char *name = worst.run->run != NULL ? worst.run->run : worst.run->name;
     const struct phrase count = facts_range_text(METRIC_RPO_COUNT, own->count);
     const struct phrase age = facts_range_text(METRIC_RPO_TIME, own->time);
     if (own->count.most == 0)
         buf_append_text(to, " No write was lost or stranded.");
     else if (own->count.least == 0)
-        buf_printf(to, " In \"%s\", the number of lost or stranded writes is %s.", worst.run->name,
+        buf_printf(to, " In \"%s\", the number of lost or stranded writes is %s.", name,
                    count.text);
     else
         buf_printf(to, " In \"%s\", %s write%s had not replicated, and the oldest was %s old.",
-                   worst.run->name, count.text, own->count.most == 1 ? "" : "s", age.text);
+                   name, count.text, own->count.most == 1 ? "" : "s", age.text);
     if (worst.lag_ns != 0)
         buf_printf(to, " This assumes a replication lag of %s.",
                    facts_text(METRIC_RPO_TIME, (double)worst.lag_ns).text);
@@ -167,7 +168,7 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         append_result(&objective, outages, comparison->rows.count, &text);
     } else {
         objective = (struct objective){objective.name, .outages = objective.outages};
-        buf_printf(&text, "only measured, because you gave no --%s.",
+        buf_printf(&text, "not checked, because you set no `%s`.",
                    kind == OBJECTIVE_RTO ? "rto" : "rpo");
     }
     /* Leave out figures that are within the objective, because they would seem to contradict it. */
@@ -178,9 +179,10 @@ static void add_objective(struct comparison *comparison, enum objective_kind kin
         append_worst_time(worst, &text);
     else
         append_worst_loss(worst, &text);
-    if (kind == OBJECTIVE_RTO)
+    if (kind == OBJECTIVE_RTO && worst.run != NULL)
         append_routing(comparison->settings, &text);
-    else if (reason == NULL && worst.open && objective.result == OBJECTIVE_MISSED)
+    else if (kind == OBJECTIVE_RPO && reason == NULL && worst.open &&
+             objective.result == OBJECTIVE_MISSED)
         buf_append_text(&text, " More may be lost than Tidemark could count.");
     objective.label = bytes_copy_text(&comparison->arena, buf_view(&label));
     objective.text = bytes_copy_text(&comparison->arena, buf_view(&text));

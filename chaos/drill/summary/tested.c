@@ -29,7 +29,7 @@ static void add_line(struct comparison *comparison, const char *label, struct bu
 static void append_command(const char *const *words, struct buf *to)
 {
     struct buf whole cleanup(buf_deinit) = {0}, shown cleanup(buf_deinit) = {0};
-    bool left_out = false;
+    bool left_out = false, any_left_out = false;
     if (words == NULL)
         return;
     const bool of_shell = strcmp(words[0], "/bin/sh") == 0 && words[1] != NULL &&
@@ -45,8 +45,11 @@ static void append_command(const char *const *words, struct buf *to)
         if (shows || !left_out)
             buf_printf(&shown, "%s%s", shown.len > 0 ? " " : "", shows ? word : "…");
         left_out = !shows;
+        any_left_out |= left_out;
     }
     text_line(buf_view(&shown), COMMAND_BYTES_SHOWN, to);
+    if (any_left_out)
+        buf_append_text(to, " (arguments are hidden, because they may be secret)");
 }
 
 /* Lists the start of each text: up to one of the characters of `ends`, perhaps in its second word.
@@ -107,6 +110,8 @@ static void append_records(const struct scenario *scenario, struct buf *to)
                    record->id,
                    record->region != ROUTE_NONE ? scenario->cluster.region[record->region].name
                                                 : zone->records[record->alias].id);
+        if (record->checks == 0 && !record->evaluates)
+            buf_append_text(to, " It has no health check.");
         hosted_zone_each_check(each, zone) {
             if ((record->checks & route_check_bit(zone, each)) == 0)
                 continue;
@@ -141,8 +146,7 @@ static void append_routing(const struct scenario *scenario, struct buf *to)
     }
     buf_printf(to, "Tidemark plays Route 53's part with %s. %s %s ",
                text_counted(service->checkers, "health checker").text,
-               service->checkers > 1 ? "Each" : "It",
-               service->health != NULL ? "requests" : "opens");
+               service->checkers > 1 ? "Each" : "It", service->health != NULL ? "calls" : "opens");
     text_line(bytes_text(service->health != NULL ? service->health : "a TCP connection"),
               NAME_BYTES_SHOWN, to);
     buf_printf(to, " every %g s, and reports a Region as unhealthy after %s%s.",
@@ -170,10 +174,11 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
     if (links != NULL)
         buf_printf(to, " %s", links);
     if (repeat == 1 && by_chance != NULL)
-        buf_printf(to,
-                   " The outage \"%s\" fails requests at random, so its result varies. To run each "
-                   "outage four times, add --repeat 4.",
-                   by_chance);
+        buf_printf(
+            to,
+            " The outage \"%s\" fails DynamoDB calls at random, so its result varies. To see "
+            "by how much, add --repeat 4.",
+            by_chance);
 }
 
 /* Each Region has records and checks of its own, so one Region's outage says nothing of theirs. */
@@ -253,6 +258,7 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
     append_command(scenario->user_check, &text);
     add_line(comparison, "Checked by", &text);
     append_starts(NULL, scenario->variables, false, "=", &text);
+    buf_append_text(&text, text.len > 0 ? " (from `env`; the values are not shown)" : "");
     add_line(comparison, "Variables", &text);
     buf_printf(&text, "%s%sTidemark " TIDEMARK_VERSION ".",
                plan->commit != NULL ? plan->commit : "", plan->commit != NULL ? " " : "");

@@ -31,7 +31,7 @@ void comparison_deinit(struct comparison *comparison)
 static const char *const harm_texts[HARM_COUNT] = {
     [HARM_DROPPED] = "that stored fewer items than usual",
     [HARM_LOST] = "whose writes were lost for good",
-    [HARM_OVERWRITTEN] = "whose writes were overwritten from another Region",
+    [HARM_OVERWRITTEN] = "whose writes were overwritten by another Region",
     [HARM_STRANDED] = "whose writes were stranded in the failed Region until it was back",
     [HARM_DUPLICATED] = "that stored something twice"};
 
@@ -83,11 +83,10 @@ static void add_affected(struct comparison *comparison)
     rows_each(row, comparison->rows)
         column = column != NULL ? column : find_differing_column(row);
     if (column != NULL)
-        buf_printf(
-            &text,
-            "The column \"%s\" counts writes rather than operations, and includes the writes "
-            "of failed operations and health checks. So its numbers differ from these. ",
-            column);
+        buf_printf(&text,
+                   "The column \"%s\" has other numbers, because it counts writes. Those "
+                   "include the writes of failed operations and health checks. ",
+                   column);
     buf_printf(&text,
                "Each outage's folder lists its affected operations, as in %s/" REPORT_AFFECTED_NAME
                ".",
@@ -119,21 +118,22 @@ static void append_names(json_t *names, struct buf *to)
 /* `texts` has the names of the rows under each text. Of many notes, one stands for all. */
 static void append_texts(json_t *texts, bool all, struct buf *to)
 {
-    json_t *everyone cleanup(json_decrefp) = json_object();
+    json_t *others cleanup(json_decrefp) = json_object();
     json_each_member(text, names, texts) {
-        json_object_update(everyone, names);
-        if (all) {
-            append_names(names, to);
-            buf_printf(to, ": %s", text);
+        if (to->len > 0 && !all) {
+            json_object_update(others, names);
+            continue;
         }
+        append_names(names, to);
+        buf_printf(to, ": %s", text);
     }
-    if (all)
+    json_each_member(name, ignored, json_object_iter_value(json_object_iter(texts)))
+        json_object_del(others, name);
+    if (json_object_size(others) == 0)
         return;
-    append_names(everyone, to);
-    if (json_object_size(everyone) > 1)
-        buf_printf(to, " (the numbers are those of \"%s\")",
-                   json_object_iter_key(json_object_iter(everyone)));
-    buf_printf(to, ": %s", json_object_iter_key(json_object_iter(texts)));
+    buf_append_text(to, " Similar things happened in ");
+    comparison_append_names(others, to);
+    buf_append_u8(to, '.');
 }
 
 /* Gives each code one line: its texts after the rows that have them, and its advice once. */

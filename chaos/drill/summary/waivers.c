@@ -47,10 +47,8 @@ static void add_waiver(struct comparison *comparison, const struct row_waiver *w
         const char *covered = find_covered(row, waiver);
         if (covered == NULL)
             continue;
-        if (text.len == 0)
-            buf_printf(&text, "Your waiver \"%s\" keeps the following from failing the drill.",
-                       waiver->text);
-        buf_printf(&text, " In the outage \"%s\": %s", row->name, covered);
+        buf_printf(&text, "%sYour waiver \"%s\" excuses a problem in the outage \"%s\". %s",
+                   text.len > 0 ? " " : "", waiver->text, row->name, covered);
         json_array_append_new(outages, json_string(row->name));
     }
     if (text.len == 0)

@@ -97,9 +97,8 @@ static void explain_check(struct summary *summary)
     for (size_t i = first; i < json_array_size(summary->notes); i++)
         note_set_text(
             json_array_get(summary->notes, i), "advice",
-            "Read your check's output, and fix what it reports. If it only misses writes that the "
-            "outage lost, let it skip them: the variable TIDEMARK_LOST names a file that lists "
-            "them.");
+            "Read your check's output, and fix what it reports. If the check fails only because "
+            "the outage lost writes, make it skip those. The file $TIDEMARK_LOST lists them.");
 }
 
 /* ---- A slow failover ---- */

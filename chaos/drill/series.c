@@ -77,12 +77,20 @@ static struct phrase length_text(uint64_t ns)
     return seconds < 300 ? text_phrase("%.0f s", seconds) : text_phrase("%.0f min", seconds / 60);
 }
 
+/* A run that the machine's load has spoiled comes once more. */
+static bool awaits_repeat(const struct job *job)
+{
+    return job->finished && job->row.overloaded && !job->repeated && !job->series->futile;
+}
+
 static void tell(const struct series *series, const char *subject, const char *text)
 {
+    uint32_t done = series->started - series->running;
+    for (uint32_t i = 0; i < series->started; i++)
+        done -= awaits_repeat(&series->jobs[i]);
     if (!series->options->quiet)
         fprintf(stderr, "[%3.0f s, %u of %u done] %s: %s\n",
-                (double)(uv_hrtime() - series->began_ns) / 1e9, series->started - series->running,
-                series->count, subject, text);
+                (double)(uv_hrtime() - series->began_ns) / 1e9, done, series->count, subject, text);
 }
 
 static void on_timer(uv_timer_t *timer)
@@ -142,7 +150,7 @@ static void take_row(struct job *job, int code)
     series->futile |= (job == series->jobs && !job->row.began) ||
                       refutes_waiver(series->options->waivers, &job->row);
     tell(series, job->name.text,
-         job->row.overloaded && !job->repeated && !series->futile
+         awaits_repeat(job)
              ? "no result yet, because this machine was overloaded; it will run again later"
              : comparison_result_text(&job->row));
 }
@@ -214,8 +222,7 @@ static bool start(struct job *job, struct buf *error)
            text_fail(error, "the run in %s can't be started: %s", job->folder, strerror(errno));
 }
 
-/* Returns the run that may start now, or NULL. One that the machine's load has spoiled comes once
- * more, alone. */
+/* Returns the run that may start now, or NULL. A repeated run has the machine to itself. */
 static struct job *find_next(struct series *series)
 {
     const uint32_t jobs = series->options->jobs;
@@ -226,7 +233,7 @@ static struct job *find_next(struct series *series)
                    : NULL;
     for (struct job *job = series->jobs; series->running == 0 && job < series->jobs + series->count;
          job++)
-        if (job->finished && job->row.overloaded && !job->repeated)
+        if (awaits_repeat(job))
             return job;
     return NULL;
 }

@@ -580,8 +580,8 @@ CAUSE(CAUSE_NO_FAILOVER,
       "Retry failed calls in another Region, and lower the SDK's number of retries.")
 CAUSE(CAUSE_EARLY_FAILBACK, "Traffic returned to {region} too early after the outage.< Once the "
       "Region was back, {failed} operation[|s] failed within {duration}< (last error: {error})>.>"
-      "< Another Region still had unreplicated writes, and new writes in {region} overwrote "
-      "{overwritten} of them.>",
+      "< New writes in {region} overwrote {overwritten} write[|s] that had not yet arrived from "
+      "the standby Region.>",
       "<Fail back, or let the health check pass, only when real operations succeed in that Region "
       "again. {-failed}>If you fail back by hand, first stop the writes in the standby Region, and "
       "wait until they have replicated. If failback is automatic, write each item in only one "

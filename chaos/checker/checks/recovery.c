@@ -162,8 +162,8 @@ static void judge_name(struct check_finding *finding, uint8_t name)
     if (hang_ns != 0 && finding->result == CHECK_PASSED)
         add(finding, CHECK_UNKNOWN, text,
             outcome_text(outcome,
-                         "%s was still waiting at the end of the run, after the outage was over. "
-                         "It had been waiting for %s.",
+                         "When the run ended, an operation named %s had got no response for %s. "
+                         "So Tidemark cannot tell whether it would have succeeded.",
                          text, text_duration(hang_ns).text),
             FAILBACK_ADVICE);
 }

@@ -41,7 +41,8 @@ struct finding {
     const struct row_problem *problem;
     enum outcome_exit exit; /* the gravest of all its rows */
     json_t *outages;        /* their names */
-    const char *names;
+    const char *names, *text;
+    const char *subject;   /* the outages that `text` is about, as the start of a line */
     const char *accept;    /* the line that would waive it; may be NULL */
     json_t *logs, *output; /* as a row's; may be NULL */
 };

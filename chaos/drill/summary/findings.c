@@ -77,21 +77,32 @@ static bool is_told_alike(struct rows rows, const struct row_problem *shown)
     return true;
 }
 
-/* Names the outages. If their texts differ, the one that the finding quotes stands apart. */
+/* If the outages' texts differ, the finding is told of one outage, and then names the others. */
 static void write_texts(struct comparison *comparison, struct finding *finding)
 {
-    struct buf names cleanup(buf_deinit) = {0};
-    const bool apart =
-        json_array_size(finding->outages) > 1 && !is_told_alike(comparison->rows, finding->problem);
-    uint32_t count = 0;
-    if (apart)
-        buf_printf(&names, "%s (and similarly ", finding->row->name);
-    json_each(name, finding->outages)
-        if (!apart || strcmp(json_string_value(name), finding->row->name) != 0)
-            buf_printf(&names, "%s%s", count++ > 0 ? ", " : "", json_string_value(name));
-    buf_append_text(&names, apart ? ")" : "");
+    struct buf names cleanup(buf_deinit) = {0}, subject cleanup(buf_deinit) = {0};
+    struct buf text cleanup(buf_deinit) = {0};
+    json_t *told cleanup(json_decrefp) = json_object(),
+                 *others cleanup(json_decrefp) = json_object();
+    const bool alike = is_told_alike(comparison->rows, finding->problem);
+    json_each(outage, finding->outages) {
+        const char *name = json_string_value(outage);
+        buf_printf(&names, "%s%s", outage_at > 0 ? ", " : "", name);
+        json_object_set(alike || strcmp(name, finding->row->name) == 0 ? told : others, name,
+                        json_true());
+    }
+    buf_printf(&subject, "Outage%s ", plural(json_object_size(told)));
+    comparison_append_names(told, &subject);
+    buf_append_text(&text, finding->problem->text);
+    if (json_object_size(others) > 0) {
+        buf_append_text(&text, " The same problem also occurred in ");
+        comparison_append_names(others, &text);
+        buf_append_u8(&text, '.');
+    }
     finding->accept = comparison_waiver_line(comparison, finding->problem);
     finding->names = bytes_copy_text(&comparison->arena, buf_view(&names));
+    finding->subject = bytes_copy_text(&comparison->arena, buf_view(&subject));
+    finding->text = bytes_copy_text(&comparison->arena, buf_view(&text));
 }
 
 void comparison_add_findings(struct comparison *comparison)

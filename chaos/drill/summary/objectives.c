@@ -129,16 +129,18 @@ static void append_worst_loss(struct worst worst, struct buf *to)
         worst.run != NULL ? &worst.run->objectives[OBJECTIVE_RPO] : NULL;
     if (own == NULL || !own->count.measured)
         return;
-    const char *name = worst.run->run != NULL ? worst.run->run : worst.run->name;
+    const char *name = worst.run->name;
+    const bool repeats = worst.run->run != NULL && strcmp(worst.run->run, name) != 0;
+    const char *in = repeats ? "In one run of" : "In";
     const struct phrase count = facts_range_text(METRIC_RPO_COUNT, own->count);
     const struct phrase age = facts_range_text(METRIC_RPO_TIME, own->time);
     if (own->count.most == 0)
         buf_append_text(to, " No write was lost or stranded.");
     else if (own->count.least == 0)
-        buf_printf(to, " In \"%s\", the number of lost or stranded writes is %s.", name,
+        buf_printf(to, " %s \"%s\", the number of lost or stranded writes is %s.", in, name,
                    count.text);
     else
-        buf_printf(to, " In \"%s\", %s write%s had not replicated, and the oldest was %s old.",
+        buf_printf(to, " %s \"%s\", %s write%s had not replicated, and the oldest was %s old.", in,
                    name, count.text, own->count.most == 1 ? "" : "s", age.text);
     if (worst.lag_ns != 0)
         buf_printf(to, " This assumes a replication lag of %s.",

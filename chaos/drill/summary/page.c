@@ -137,7 +137,7 @@ static void put_finding(struct page *page, const struct finding *finding, bool f
     page_put(page,
              "<section class=\"finding\"><h2>%s: <span class=\"%s\">%s</span></h2>\n<p>%s</p>\n",
              first ? "Fix first" : "Fix next", overview_verdict(finding->exit, false).tone,
-             finding->names, finding->problem->text);
+             finding->names, finding->text);
     json_each(path, finding->logs)
         page_put(page, "<p><b>Log:</b> <code>%s</code></p>\n", json_string_value(path));
     if (finding->problem->advice != NULL)

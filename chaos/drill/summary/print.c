@@ -83,9 +83,7 @@ static void print_lines(const json_t *lines)
 static void print_finding(const struct finding *finding, bool first)
 {
     json_t *lines cleanup(json_decrefp) = NULL;
-    char *reason cleanup(text_release) =
-        text_new("Outage%s %s: %s", plural(json_array_size(finding->outages)), finding->names,
-                 finding->problem->text);
+    char *reason cleanup(text_release) = text_new("%s: %s", finding->subject, finding->text);
     overview_add(&lines, "bad", first ? "Fix first" : "Fix next", reason);
     json_each(line, finding->output) {
         char *quoted cleanup(text_release) = text_new("| %s", json_string_value(line));
@@ -189,7 +187,7 @@ void comparison_markdown(const struct comparison *comparison, const char *base, 
     for (uint32_t i = 0; i < comparison->finding_count; i++) {
         const struct finding *finding = &comparison->findings[i];
         put_text(i == 0 ? "\n### Fix first: " : "\n### Fix next: ", finding->names, "\n\n", to);
-        put_text("", finding->problem->text, "\n\n", to);
+        put_text("", finding->text, "\n\n", to);
         json_each(path, finding->logs)
             put_text("- Log: ", json_string_value(path), "\n", to);
         put_text("- To do: ", finding->problem->advice, "\n", to);

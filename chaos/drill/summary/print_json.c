@@ -162,7 +162,7 @@ static json_t *findings_of(const struct comparison *comparison)
                                : NULL,
                            "accept", finding->accept, "cause",
                            finding->problem->is_cause ? finding->problem->code : NULL, "reason",
-                           finding->problem->text, "advice", finding->problem->advice, "logs",
+                           finding->text, "advice", finding->problem->advice, "logs",
                            finding->logs != NULL ? json_incref(finding->logs) : json_array(),
                            "command", finding->row->command));
     }

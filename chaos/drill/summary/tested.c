@@ -167,10 +167,12 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
         buf_printf(
             to,
             " If users have not recovered by then, Tidemark extends the outage to at most %s, "
-            "to see whether they recover within your RTO.",
+            "which is a little longer than your RTO.",
             json_get_text(comparison->settings, "for_at_most"));
     if (repeat > 1)
-        buf_printf(to, " Each row shows the worst of %u runs.", repeat);
+        buf_printf(to,
+                   " Each outage runs %u times, and its row shows the run with the worst result.",
+                   repeat);
     if (links != NULL)
         buf_printf(to, " %s", links);
     if (repeat == 1 && by_chance != NULL)

@@ -8,8 +8,8 @@
 #include "conflict/base/array.h"
 
 #define FILTER_ADVICE                                                                              \
-    "Each Region's stream carries the writes of all Regions. So store AWS_REGION in each item "    \
-    "that you write, and give each Region a trigger with a filter for its own name."
+    "Each Region's stream carries the writes of all Regions. So store AWS_REGION in an attribute " \
+    "of each item, and filter each Region's trigger on that attribute."
 
 struct trigger_damage { /* changes, but `new_twice` counts items */
     uint64_t never, several, new_twice, elsewhere;
@@ -216,8 +216,8 @@ static void add_damage(struct check_finding *finding, const struct evidence_func
                          function->table, parts[i].rest);
         if (parts[i].stranded > 0)
             text = outcome_text(outcome,
-                                "%s The drill allows %s of them, which the outage had stranded. It "
-                                "fails for the other %s.",
+                                "%s The drill allows %s of them, which the outage had stranded, "
+                                "but not the other %s.",
                                 text, text_count(parts[i].stranded).text,
                                 text_count(parts[i].count).text);
         check_add(finding, (struct check_problem){CHECK_FAILED, function->name, parts[i].count,

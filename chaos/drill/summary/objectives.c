@@ -114,7 +114,7 @@ static void append_routing(const json_t *settings, struct buf *to)
 {
     const char *delay = json_get_text(settings, "runbook_delay");
     if (json_get_text(settings, "routing") != NULL)
-        buf_printf(to, " Users were routed by %s.",
+        buf_printf(to, " %s %s.", delay != NULL ? "DNS was simulated with" : "Users were routed by",
                    json_has_text(settings, "routing", "quick")
                        ? "the preset \"quick\", which is much faster than real DNS"
                    : json_has_text(settings, "routing", "route53") ? "Route 53's usual settings"

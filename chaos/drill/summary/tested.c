@@ -49,7 +49,7 @@ static void append_command(const char *const *words, struct buf *to)
     }
     text_line(buf_view(&shown), COMMAND_BYTES_SHOWN, to);
     if (any_left_out)
-        buf_append_text(to, " (arguments are hidden, because they may be secret)");
+        buf_append_text(to, " (the dots stand for arguments that may be secret)");
 }
 
 /* Lists the start of each text: up to one of the characters of `ends`, perhaps in its second word.
@@ -170,9 +170,11 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
             "which is a little longer than your RTO.",
             json_get_text(comparison->settings, "for_at_most"));
     if (repeat > 1)
-        buf_printf(to,
-                   " Each outage runs %u times, and its row shows the run with the worst result.",
-                   repeat);
+        buf_printf(
+            to,
+            " Each outage runs %u times. Its row shows the worst run, ranked by result, then by "
+            "lost and overwritten writes, then by failover time.",
+            repeat);
     if (links != NULL)
         buf_printf(to, " %s", links);
     if (repeat == 1 && by_chance != NULL)

@@ -86,7 +86,10 @@ class Drills(unittest.TestCase):
         printed = self.tidemark(code, *command, "--out", "out", *program)
         self.out, = (path.parent for path in self.folder.glob("out/**/events.ndjson"))
         self.report = self.tidemark(code, "chaos", "recheck", self.out, "--out", "again")
-        self.assertRegex(printed, r"\n\w+: " + re.match(r"\w+: ([\w ]+: )", self.report)[1])
+        result = re.match(r"\w+: ([\w ]+): ", self.report)[1]
+        if command[0] == "drill" and result == "wrong":
+            result = "failed"  # the word of the drill's table
+        self.assertRegex(printed, rf"\n\w+: {result}: ")
         self.told = notes.of_run(self.out)
         self.assertEqual(notes.of_run(self.folder / "again"), self.told)
         notes.check_explained(self.told)

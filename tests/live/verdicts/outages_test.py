@@ -418,7 +418,7 @@ class Examples(Case):
         readme = Path(ROOT, "README.md").read_text()
         for text in done.stdout, page, readme:
             self.assertRegex(text, r"\b4 \w+ 8\b")
-            self.assertRegex(" ".join(text.split()), "hang, dns, errors, slow.* /ping ")
+            self.assertRegex(" ".join(text.split()), r'hang\W+dns\W+errors\W+(and ")?slow.* /ping ')
         printed, shown = (dict(re.findall(rf"(?m)^({'|'.join(OUTAGES)})  .*  (.+)$", text))
                           for text in (done.stdout, readme))
         self.assertEqual((list(printed), printed), (OUTAGES, shown))

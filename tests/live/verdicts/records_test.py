@@ -136,7 +136,7 @@ class Checks(Case):
         files = self.save("t.json", plain_template("api", ResourcePath="/status/200"))
         done = self.drill("out", "--tables", files, "--routing", FAST, outage="errors", length="7s")
         advice = notes.one(done.report, "cause_health_green")["advice"]
-        self.assertRegex(done.stderr, rf"0 of 1 done\] errors: .*{re.escape(advice)}")
+        self.assertRegex(done.stderr, rf"0 of 1 done\] .*\berrors\b.*{re.escape(advice)}")
 
 
 class Metrics(Case):

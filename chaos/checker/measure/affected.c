@@ -144,14 +144,10 @@ static bool was_refused(const struct study *study, const struct operation *row,
             count_between(study->refusals, numbers_since(margin_ns, row->start_ns), end_ns) > 0);
 }
 
-/* Whether the program was stopped before its worker could make the operation's writes. A slow
- * worker may have made no write before the outage, so the lag of its last write counts too. */
-static bool is_cut_short(const struct study *study, const struct operation *row)
+/* Whether the program was stopped before a worker with this lag had surely made the operation's
+ * writes. */
+static bool is_cut_short(const struct study *study, const struct operation *row, uint64_t lag_ns)
 {
-    const struct habit *habit = &study->habits[row->name];
-    uint64_t lag_ns = habit->lag_ns;
-    if (row->start_ns > habit->last_ns)
-        numbers_raise(&lag_ns, habit->last_lag_ns);
     return study->log->source == OPERATIONS_OF_PROGRAM &&
            row->end_ns + 2 * lag_ns >= study->log->stopped_ns;
 }
@@ -165,10 +161,16 @@ static void judge_drop(struct study *study, const struct operation *row,
     const bool has_fewer = trace->stored_ns == 0 || (!habit->varies && !trace->uncounted &&
                                                      trace->items - trace->unfinished < items);
     const bool has_worker = habit->lag_ns > OPERATION_CLOCK_MARGIN_NS;
-    const bool may_be_queued = has_worker && habit->last_ns < row->start_ns;
+    const bool is_after_last = row->start_ns > habit->last_ns;
+    /* Count the lag of the worker's last write too, because a slow worker may have made none before
+     * the outage. An earlier operation is then in doubt, as a worker may take jobs in any order. */
+    const bool had_no_time = is_cut_short(study, row, habit->last_lag_ns);
+    const bool is_excused =
+        is_cut_short(study, row, habit->lag_ns) || (is_after_last && had_no_time);
+    const bool may_be_queued = (has_worker && is_after_last) || had_no_time;
     /* Excuse a worker whose job may be the lost write itself, as it is for a stream's function. */
     const bool lost_job = habit->lag_ns > 0 && affected_was_lost(&study->tracer);
-    if (has_fewer && !lost_job && !was_refused(study, row, trace) && !is_cut_short(study, row))
+    if (has_fewer && !lost_job && !was_refused(study, row, trace) && !is_excused)
         affected_add(&study->tracer, HARM_DROPPED,
                      trace->unsure || may_be_queued || evidence->versions->ids_cut ||
                          evidence->direct_writes > 0);

@@ -188,6 +188,10 @@ static void a_worker_may_write_later(void **state)
                     "g dropped 0, f lost 1");
     /* The program ends while its worker, which is as slow as the outage, still has a job. */
     assert_affected(play("a. b. c. d. e. [ ] f. _ aP0 bP0 cP0 dP0 eP0 fP0 g."), "");
+    /* It takes its jobs in any order, so the write of g proves nothing until f has had its time. */
+    assert_affected(play("a. b. c. d. e. [ ] _ aP0 bP0 cP0 dP0 eP0 f. g. _ gP0"),
+                    "f perhaps dropped 0");
+    assert_affected(play("a. b. c. d. e. [ ] _ aP0 bP0 cP0 dP0 eP0 f. g. _ gP0 __"), "f dropped 0");
 }
 
 static void more_items_than_usual_are_a_duplicate(void **state)

@@ -215,8 +215,8 @@ class MoreApplications(Application):
             self.assertGreater(figures[figure], 0)
             findings = json.loads((folder / "out/outages.json").read_text())["findings"]
             self.assertEqual("SendReceipt:twice" in findings[0]["accept"], figure == "handled_twice")
-            if figure == "handled_twice":  # the finding's two counts explain the figure
-                self.assertEqual(sum(map(int, re.findall(r"\b\d+\b", findings[0]["text"]))), figures[figure])
+            if figure == "handled_twice":  # the finding counts the stranded changes too, as the figure does
+                self.assertEqual(int(re.search(r"\d+", findings[0]["reason"])[0]), figures[figure])
 
 
 if __name__ == "__main__":

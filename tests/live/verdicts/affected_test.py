@@ -112,7 +112,9 @@ def stranded_orders(folder):
     run = Run(folder, "crash", ["plain"], READ_BACK, lag_ms=800)
     expect.assertEqual(run.noted("absent"), set())
     expect.assertEqual({line["harm"] for line in run.affected}, {"stranded"})
-    expect.assertAlmostEqual(len(run.named("stranded")), run.report["figures"]["stranded_count"], delta=1)
+    bounds = run.report["bounds"].get("stranded_count")  # a write in doubt leaves no exact figure
+    count = bounds["at_least"] if bounds else run.report["figures"]["stranded_count"]
+    expect.assertAlmostEqual(len(run.named("stranded")), count, delta=1)
 
 
 def dropped_orders(folder, outage):

@@ -158,6 +158,7 @@ struct run {
     struct table_plans plans;
     struct table_load *table_load;
     struct cluster_wait service_wait;
+    struct watch_wait status_wait;
     uint32_t mapping_steps; /* each Region gets a stream, and then each gets its triggers */
     struct inject *inject;
     struct fault_api *fault_api; /* owns `inject` */

@@ -174,11 +174,21 @@ bool service_open(struct run *run, struct buf *error)
            sandbox_forward_balancer(run->cluster.sandbox, error);
 }
 
+static void on_heard(struct watch_wait *wait, bool heard)
+{
+    struct run *run = container_of(wait, struct run, status_wait);
+    if (run->stage == STAGE_PREPARE && heard)
+        stage_enter(run, STAGE_READY);
+}
+
+/* Asks each Region for its tables before the phases begin. A fault at their very start could
+ * otherwise destroy a replica that the watch has never seen. */
 static void on_started(struct cluster_wait *wait, bool reached)
 {
     struct run *run = container_of(wait, struct run, service_wait);
+    run->status_wait.done = on_heard;
     if (run->stage == STAGE_PREPARE && reached)
-        stage_enter(run, STAGE_READY);
+        watch_refresh(run->watch, &run->status_wait);
     else if (run->stage == STAGE_PREPARE)
         run_fail(run, "%s", instances_failure(run->cluster.instances));
 }

@@ -141,6 +141,8 @@ class Phases(Agreement):
                 {"for": "1s", "faults": [cut], "until": {"converged": True, "timeout": "500ms"}}), SLOW),
             "too few writes": (scenario({"until": {"writes": 9999, "timeout": "1s"}}, {"for": "1m"}), SLOW),
             "all disks are wiped": (with_fault({"do": "disk.wipe", "region": "all"}), WRONG),
+            "and at the very start": (scenario(
+                {"for": "500ms", "faults": [{"at": "0s", "do": "disk.wipe", "region": "all"}]}), WRONG),
         })
 
 

@@ -288,16 +288,29 @@ static void tally_conclude(struct tally *tally, uint8_t name, struct recovery_na
 
 /* ---- Outages ---- */
 
-/* Finds an operation that hangs when the outage ends; or returns NULL. */
+static uint64_t longest_wait_until(struct rows rows, uint64_t until_ns)
+{
+    uint64_t longest_ns = 0;
+    rows_each(row, rows)
+        if (row->end_ns <= until_ns && row->outcome != OPERATION_UNFINISHED)
+            numbers_raise(&longest_ns, row->wait_ns);
+    return longest_ns;
+}
+
+/* Whether the operation outlasts the outage, and has waited in it for longer than `ns`. */
+static bool still_waits(const struct operation *row, const struct disturbance *outage, uint64_t ns)
+{
+    return row->end_ns >= outage->to_ns && row->wait_ns > ns &&
+           outage->to_ns - outage->from_ns > ns && outage->to_ns - row->start_ns > ns;
+}
+
+/* Finds the first operation that hangs when the outage ends; or returns NULL. */
 static const struct operation *find_hanging(struct rows rows, const struct disturbance *outage)
 {
     uint64_t usual_ns = HANG_NS;
+    numbers_raise(&usual_ns, longest_wait_until(rows, outage->to_ns));
     rows_each(row, rows)
-        if (row->end_ns <= outage->to_ns && row->outcome != OPERATION_UNFINISHED)
-            numbers_raise(&usual_ns, row->wait_ns);
-    rows_each(row, rows)
-        if (row->end_ns >= outage->to_ns && row->wait_ns > usual_ns &&
-            outage->to_ns - outage->from_ns > usual_ns && outage->to_ns - row->start_ns > usual_ns)
+        if (still_waits(row, outage, usual_ns))
             return row;
     return NULL;
 }
@@ -344,15 +357,21 @@ static struct rows judge_outage(const struct judge *judge, uint8_t name, uint32_
     while (during.end < rows.end && during.end->start_ns < outage->to_ns)
         during.end++;
     const struct operation *hanging = find_hanging(during, outage);
+    /* Require twice the usual wait for a failure, because lengths vary. Only operations that had
+     * ended at its start are usual, or a growing queue would raise its own limit. */
+    const bool stuck =
+        hanging != NULL &&
+        still_waits(hanging, outage, 2 * longest_wait_until(during, hanging->start_ns));
     during.end = find_failback(during, outage);
     if (tally->outage == NULL && outage->kind == DISTURBANCE_STOP)
         *tally = fresh;
     tally->disturbance = outage;
     struct tally within = *tally;
     tally_add(&within, during, fresh, outage->to_ns);
-    if (hanging != NULL || (within.outage != NULL && !has_recovered(&within))) {
+    const bool failing = within.outage != NULL && !has_recovered(&within);
+    if (hanging != NULL || failing) {
         outage->unrecovered = true;
-        if (hanging != NULL || is_troubled_at_end(during, &within, outage->to_ns))
+        if (stuck || (failing && is_troubled_at_end(during, &within, outage->to_ns)))
             outage->unserved_names |= UINT64_C(1) << name;
         numbers_raise(&outage->troubled_ns,
                       hanging != NULL ? outage->to_ns : within.failed_until_ns);

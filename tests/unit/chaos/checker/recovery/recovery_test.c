@@ -244,12 +244,43 @@ static void a_name_must_work_at_the_end(void **state)
     }
 }
 
+static void a_wait_at_the_end_of_an_outage_fails_only_beyond_chance(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t times[3][2]; /* starts and ends in tenths of a second; the outage is 10 to 200 */
+        enum operation_outcome first;
+        bool unrecovered, unserved;
+    } cases[] = {
+        {{{20, 45}, {50, 72}, {180, 205}}, OPERATION_OK, false, false}, /* as slow as the others */
+        {{{20, 42}, {50, 72}, {171, 205}}, OPERATION_OK, true, false},  /* a little slower */
+        {{{20, 42}, {50, 72}, {150, 205}}, OPERATION_OK, true, true},   /* over twice as slow */
+        {{{20, 40}, {55, 190}, {60, 210}}, OPERATION_OK, true, true},   /* a growing queue */
+        {{{20, 80}, {90, 205}, {95, 206}}, OPERATION_FAILED, true, true}, /* no success since */
+    };
+    for (size_t i = 0; i < array_len(cases); i++) {
+        struct disturbance outage = {10 * TENTH_NS, 200 * TENTH_NS, .regions = 1};
+        struct operation rows[3];
+        struct recovery_history history = {rows, array_len(rows), &outage, .disturbance_count = 1};
+        struct recovery_figures figures;
+        for (size_t j = 0; j < array_len(rows); j++)
+            rows[j] =
+                operation_make(j == 0 ? cases[i].first : OPERATION_OK,
+                               cases[i].times[j][0] * TENTH_NS, cases[i].times[j][1] * TENTH_NS, 0);
+        recovery_measure(&history, true, &figures);
+        assert_int_equal(outage.unrecovered, cases[i].unrecovered);
+        assert_int_equal(figures.most.ns == RECOVERY_NEVER, cases[i].unrecovered);
+        assert_int_equal(outage.unserved_names, cases[i].unserved);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_drawing_has_its_bounds),
         cmocka_unit_test(each_name_has_its_figures),
         cmocka_unit_test(a_name_must_work_at_the_end),
+        cmocka_unit_test(a_wait_at_the_end_of_an_outage_fails_only_beyond_chance),
         cmocka_unit_test(a_name_that_was_slow_before_gives_no_lower_bound),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

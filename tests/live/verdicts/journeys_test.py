@@ -161,7 +161,10 @@ class Seeds(Store):
                 run.result()
 
     def test_the_correct_store_passes_each_outage(self):
-        self.for_each_seed(10, OUTAGES, lambda outage, *options: self.check_correct(*options, outage=outage))
+        """In `slow`, the store opens a TLS connection for each call that times out. At the default rate that takes
+        most of a core, so beside three other drills its requests would queue up."""
+        self.for_each_seed(10, OUTAGES,
+                           lambda outage, *options: self.check_correct(*options, "--rate", "4", outage=outage))
 
     def test_each_mistake_fails_its_check(self):
         self.for_each_seed(20, ["sessions", "local_status", "random_id"], self.check_mistake)

@@ -54,7 +54,7 @@ static const char *find_awaited_region(const struct outcome *outcome)
     const struct operation_figures *found = &outcome->operations;
     for (uint32_t i = 0; i < found->disturbance_count; i++) {
         const struct disturbance *each = &found->disturbances[i];
-        if (each->kind != DISTURBANCE_STOP || !each->unrecovered || each->regions == 0 ||
+        if (each->kind != DISTURBANCE_STOP || each->unserved_names == 0 || each->regions == 0 ||
             each->troubled_ns == 0 || failover_is_pause(each->troubled_ns, each->to_ns) ||
             (found->figures.last_success_ns < each->to_ns && !outcome_has_service(outcome)))
             continue;

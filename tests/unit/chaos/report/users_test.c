@@ -253,6 +253,38 @@ static void each_drawing_is_told_as_it_was(void **state)
     }
 }
 
+/* Requests take 1.5 s. One is still waiting when the outage ends after 10 s. */
+static void a_slightly_slower_request_does_not_show_that_users_stayed(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t waited; /* steps */
+        const char *notes;
+    } cases[] = {{5, "operation_hung !did_not_fail_over"}, {7, "operation_hung did_not_fail_over"}};
+    enum { OUTAGE = 20 };
+    struct scenario scenario cleanup(scenario_deinit);
+    read_scenario(&scenario);
+    scenario.workload.must_recover = true;
+    for (size_t i = 0; i < array_len(cases); i++) {
+        struct evidence evidence cleanup(evidence_deinit);
+        struct outcome outcome cleanup(outcome_deinit) = {0};
+        begin(&evidence, &scenario);
+        *evidence_fault(&evidence) = (struct evidence_fault){.verb = VERB_PROCESS_KILL,
+                                                             .regions = 1,
+                                                             .from_ns = ZERO_NS,
+                                                             .to_ns = ZERO_NS + OUTAGE * STEP_NS};
+        for (uint64_t step = 0; step < OUTAGE; step++) {
+            const uint64_t end = step + cases[i].waited == OUTAGE ? OUTAGE + 1 : step + 3;
+            struct operation row =
+                operation_make(0, ZERO_NS + step * STEP_NS, ZERO_NS + end * STEP_NS, 0);
+            user_request_set_kind(&evidence.operations, USER_GOOD, 200, &row);
+            operation_log_roll(&evidence.operations, row);
+        }
+        judge(&evidence, &outcome);
+        assert_summary(&outcome, cases[i].notes);
+    }
+}
+
 /* For 60 s, 20,000 requests a second come. The first Region fails from 10.5 s, and is drained at
  * 12.5 s. The load balancer has merged these requests when the load ends. */
 static void merged_requests_still_explain_a_failover(void **state)
@@ -304,6 +336,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_drawing_is_told_as_it_was),
+        cmocka_unit_test(a_slightly_slower_request_does_not_show_that_users_stayed),
         cmocka_unit_test(merged_requests_still_explain_a_failover),
         cmocka_unit_test(a_full_log_forgets_checks_but_not_states),
     };

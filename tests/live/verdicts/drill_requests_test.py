@@ -253,15 +253,15 @@ class Outcomes(Runs):
 
     def test_users_move_one_after_another_and_stragglers_last(self):
         """All resolvers have a user, so the share of the failures falls evenly over the TTL."""
-        routing = "quick,ttl=2s,stragglers=0.001,straggle=2s"
+        routing = "quick,interval=300ms,checkers=1,ttl=2s,stragglers=0.001,straggle=4s"
         self.finish(self.start(*self.drill("crash", "--request", "GET /status/200", "--request", "GET /put/orders",
-                                           "--rate", "85", "--routing", routing, "--for", "6s")), PASS)
+                                           "--rate", "85", "--routing", routing, "--for", "7s")), PASS)
         operations = self.operations("crash")
         last = {i % 17: each["start_ns"] for i, each in enumerate(operations) if each["outcome"] == "failed"}
         *others, straggler = sorted(last.values())
         self.assertEqual(len(others), 16)
         self.assertGreater(others[-1] - others[0], 1.4e9)
-        self.assertGreater(straggler - others[0], 1.9e9)
+        self.assertGreater(straggler - others[-1], 1e9)
 
 
 if __name__ == "__main__":

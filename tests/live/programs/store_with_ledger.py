@@ -10,10 +10,16 @@ from contextlib import suppress
 from http.server import ThreadingHTTPServer
 from pathlib import Path
 
+from botocore.exceptions import EndpointConnectionError
+
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / "docs/examples/store"))
 import server as store  # noqa: E402
 
 SESSIONS = {}
+
+
+def note(**line):
+    os.write(LEDGER, (json.dumps(line) + "\n").encode())
 
 
 def find_locally(key):
@@ -37,6 +43,7 @@ def check_out_with_random_id(user, cart, idempotency_key):
     if earlier := find_locally(f"key#{idempotency_key}"):
         return earlier["order"]["S"]
     order = str(uuid.uuid4())
+    note(journey="charging", id=idempotency_key)
     store.put({"id": f"order#{order}", "user": user, "sku": store.find(f"cart#{cart}", user)["sku"], "status": "paid"})
     store.put({"id": f"key#{idempotency_key}", "order": order})
     return order
@@ -58,6 +65,7 @@ def query_status(_user, order):
 def check_out_by_adding(user, cart, idempotency_key, correct=store.check_out):
     """Charges in us-east-1 while that serves, as if the table were strong."""
     order = correct(user, cart, idempotency_key)
+    note(journey="charging", id=idempotency_key)
     for client in sorted(store.CLIENTS, key=lambda each: each.meta.region_name, reverse=True):
         with suppress(store.BotoCoreError, store.ClientError):
             client.update_item(TableName="store", Key={"id": {"S": f"charge#{order}"}}, UpdateExpression="ADD cents :n",
@@ -68,6 +76,7 @@ def check_out_by_adding(user, cart, idempotency_key, correct=store.check_out):
 
 def check_out_and_charge(user, cart, idempotency_key, correct=store.check_out):
     """The charge has no trace of the journey but the cart's id, which is not in its key."""
+    note(journey="charging", id=idempotency_key)
     store.put({"id": f"charge#{uuid.uuid4()}", "cart": cart})
     return correct(user, cart, idempotency_key)
 
@@ -75,8 +84,8 @@ def check_out_and_charge(user, cart, idempotency_key, correct=store.check_out):
 def put_and_swallow(item):
     try:
         store.CLIENTS[0].put_item(TableName="store", Item={name: {"S": value} for name, value in item.items()})
-    except (store.BotoCoreError, store.ClientError):
-        os.write(LEDGER, (json.dumps({"journey": "swallowed", "id": item["id"].partition("#")[2]}) + "\n").encode())
+    except (store.BotoCoreError, store.ClientError) as error:
+        note(journey="swallowed", id=item["id"].partition("#")[2], sent=not isinstance(error, EndpointConnectionError))
 
 
 def put_and_reserve(item, correct=store.put):
@@ -111,8 +120,7 @@ def serve(route, headers, body, correct=store.serve):
         raise
     finally:
         if journey := headers.get("x-tidemark-operation"):
-            os.write(LEDGER, (json.dumps({"journey": journey, "route": route, "status": status, "result": result,
-                                          "region": os.environ["AWS_REGION"]}) + "\n").encode())
+            note(journey=journey, route=route, status=status, result=result, region=os.environ["AWS_REGION"])
 
 
 LEDGER = os.open(sys.argv[1], os.O_WRONLY | os.O_APPEND | os.O_CREAT)

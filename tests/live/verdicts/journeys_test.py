@@ -9,7 +9,7 @@ import shutil
 import subprocess
 import tempfile
 import unittest
-from collections import defaultdict
+from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -28,6 +28,11 @@ CAUSES = {"sessions": "local_state", "sessions_that_raise": "local_state", "loca
 LOGIN = {"request": "POST /login name={user}", "headers": {"Content-Type": "application/x-www-form-urlencoded"}}
 NOTE = [LOGIN, {"request": "POST /notes", "save": {"url": "header:Location"}},
         {"request": "GET {url}", "save": {"text": "notes[0].text", "stars": "notes.0.stars", "word": "word"}}]
+
+
+def maybe_charged_twice(done):
+    """The outage may cut a charge off before or after its write, and the user then tries again."""
+    return {key for key, count in Counter(line["id"] for line in done.ledger["charging"]).items() if count > 1}
 
 
 class Case(unittest.TestCase):
@@ -66,9 +71,10 @@ class Store(Case):
         paid = {key for key, last in ends.items() if last["result"] == {"status": "paid"}}
         self.assertEqual(paid, {key for key, row in done.journeys.items() if row["outcome"] == "ok"})
         self.assertGreater(len(paid), 30)
-        twice = [key for key in paid if len({line["result"]["id"] for line in done.ledger[key]
-                                            if line["route"] == "POST /checkout" and line["result"]}) > 1]
-        self.assertEqual(len(twice), sum(each["count"] for each in done.failed.get("duplicates", [])))
+        twice = {key for key in paid if len({line["result"]["id"] for line in done.ledger[key]
+                                            if line["route"] == "POST /checkout" and line["result"]}) > 1}
+        self.assertIn(sum(each["count"] for each in done.failed.get("duplicates", [])),
+                      range(len(twice), len(twice | maybe_charged_twice(done)) + 1))
         path = done.run / "affected-operations.ndjson"
         stranded = {row["id"] for row in json_lines(path) if row["harm"] in ("stranded", "lost")} \
             if path.exists() else set()
@@ -130,17 +136,21 @@ class Mistakes(Store):
         with ThreadPoolExecutor(2) as pool:
             drills = pool.map(lambda name: self.play(name, *SHORT, "--after", "8s", retry="2s"), ["adds", "charges"])
         for done in drills:
-            self.assertEqual([(each["subject"], each["count"]) for each in done.failed["duplicates"]], [("order", 1)])
+            problem, = done.failed["duplicates"]
+            self.assertEqual(problem["subject"], "order")
+            self.assertIn(problem["count"], range(1, len(maybe_charged_twice(done)) + 1))
 
     def test_a_step_that_stores_nothing_is_a_drop_even_if_a_later_step_fails(self):
         with ThreadPoolExecutor(2) as pool:
             correct = pool.submit(self.play, "reserves", *SHORT, "--after", "8s", retry="2s")
             done = self.play("swallows", *SHORT, "--after", "8s", retry="2s", outage="dns")
-        swallowed = {line["id"] for line in done.ledger["swallowed"]}
-        dropped = {key for key in done.journeys for line in done.ledger[key]
-                   if line["result"] and line["result"].get("cart", line["result"]).get("id") in swallowed}
+        sent = {line["id"]: line["sent"] for line in done.ledger["swallowed"]}
+        dropped = {key: sent[item] for key in done.journeys for line in done.ledger[key]
+                   if line["result"] and (item := line["result"].get("cart", line["result"]).get("id")) in sent}
         self.assertGreater(sum(done.journeys[key]["outcome"] == "failed" for key in dropped), 5)
-        self.assertEqual([each["count"] for each in done.failed["drops"]], [len(dropped)])
+        problem, = done.failed["drops"]
+        # A put that was under way when the outage began has failed, but may be stored.
+        self.assertIn(problem["count"], range(len(dropped) - sum(dropped.values()), len(dropped) + 1))
         self.assertIn("step 4", str([row.get("error") for row in correct.result().journeys.values()]))
         self.assertEqual(correct.result().failed, {})
 

@@ -1,6 +1,6 @@
 # One target per library; a link list is an arrow of the design and may only go down.
 cmake_minimum_required(VERSION 4.4)
-project(tidemark VERSION 0.8.0 LANGUAGES C)
+project(tidemark VERSION 0.9.0 LANGUAGES C)
 if(NOT CMAKE_SYSTEM_NAME STREQUAL "Linux")
   message(FATAL_ERROR "Tidemark runs on Linux. Use its container: see docs/start/macos-and-windows.md.")
 endif()

@@ -4,7 +4,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>tidemark</groupId>
   <artifactId>tidemark</artifactId>
-  <version>0.8.0</version>
+  <version>0.9.0</version>
   <name>Tidemark</name>
   <description>Starts DynamoDB global tables from a test, breaks them, and reports what was lost.</description>
   <licenses>

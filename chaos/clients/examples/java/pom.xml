@@ -27,7 +27,7 @@
     <dependency>
       <groupId>tidemark</groupId>
       <artifactId>tidemark</artifactId>
-      <version>0.8.0</version>
+      <version>0.9.0</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

@@ -14,6 +14,6 @@ from ._report import Report, TableReport
 from ._start import Homes, attach, start
 from ._trigger import Delivery, Trigger
 
-__version__ = "0.8.0"
+__version__ = "0.9.0"
 __all__ = ["Cluster", "Delivery", "Fault", "Homes", "LambdaContext", "Report", "RequestFault", "TableReport",
            "TidemarkError", "TidemarkWarning", "Trigger", "attach", "load", "operation", "start"]

@@ -13,9 +13,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness.install_test import Installed
-from harness.manual_test import blocks
 from lib.cluster import ROOT, TIDEMARK, USA, item, main
+from lib.installed import Installed
+from lib.manual import blocks
 from roots import CACHE, Root, copy_node, run
 
 DIST = Path(ROOT, "build/dist")

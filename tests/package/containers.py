@@ -15,8 +15,8 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from pathlib import Path
 
 import engine
-from harness.manual_test import PAGES, blocks
 from lib.cluster import ROOT, main, wait_until
+from lib.manual import PAGES, blocks
 from roots import CACHE, copy_node, run
 
 GUIDE = "docs/guides/containers.md"

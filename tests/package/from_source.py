@@ -11,9 +11,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness.manual_test import blocks
 from lib.cluster import ROOT, main
 from lib.inheritance import ENVIRONMENT
+from lib.manual import blocks
 from roots import CACHE, Root, copy_node, run
 
 USER = "tester"

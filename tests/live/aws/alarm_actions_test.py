@@ -9,7 +9,7 @@ import socket
 import threading
 import time
 
-from aws.alarms_test import Case
+from lib.alarms import Case
 from lib.cluster import DEADLINE, EUROPE, USA, Unknown, main, wait_until
 from lib.minutes import CLOUDWATCH
 

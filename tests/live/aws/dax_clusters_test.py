@@ -12,9 +12,9 @@ from pathlib import Path
 
 from botocore.exceptions import ClientError
 
-from aws.dax_test import DaxTest, aws, clusters, definition
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, Cluster, authorization, main, wait_until
+from lib.dax import DaxTest, aws, clusters, definition
 from lib.dax_wire import ENDPOINTS, NO_ITEM, ask, connect, get_item
 
 

@@ -7,11 +7,11 @@ import subprocess
 import time
 import unittest
 
-from aws.dax_test import OPTIONS, DaxTest, aws, clusters
 from lib import notes
 from lib.cluster import EUROPE, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
+from lib.dax import OPTIONS, DaxTest, aws, clusters
 from lib.dax_wire import NO_ITEM, ask, connect, delete_item, get_item
-from verdicts.live_report_test import moment_ms
+from lib.running_verdicts import moment_ms
 
 
 class Outages(DaxTest):

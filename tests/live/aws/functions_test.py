@@ -15,9 +15,9 @@ from pathlib import Path
 import yaml
 
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, Cluster, main, wait_until
-from lib.drill import WRONG
 from lib.processes import children_of, is_running
 from lib.refusals import refusal_of
+from lib.runs import WRONG
 from lib.serverless import APPLICATIONS, EXAMPLE, Application
 from lib.stacks import TABLES
 

@@ -5,8 +5,8 @@
 import time
 from datetime import datetime
 
-from aws.kms_test import KeyTest
 from lib.cluster import EUROPE, USA, main
+from lib.kms import KeyTest
 
 
 def tags(*keys):

@@ -7,10 +7,10 @@ import os
 import signal
 import time
 
-from aws.kms_test import INACCESSIBLE, KeyTest
 from lib import notes
 from lib.aws_call import tidemark
 from lib.cluster import EUROPE, USA, ApiError, Cluster, item, main, wait_until
+from lib.kms import INACCESSIBLE, KeyTest
 from programs.tables_program import stands_alone, write_while_leaving
 
 

@@ -9,9 +9,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
+from lib import accounts
 from lib.cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, ApiError, item, main, wait_until
 from lib.minutes import CLOUDWATCH, SCALING, Minutes
-from replication import accounts_test as accounts
 
 try:
     import boto3

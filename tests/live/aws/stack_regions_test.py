@@ -10,9 +10,9 @@ import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-from aws.triggers_test import TABLE
 from lib.cluster import DEADLINE, EUROPE, ROOT, USA, ApiError, item, main, wait_until
 from lib.minutes import Minutes
+from lib.triggers import TABLE
 
 STACK = """
 Parameters: {Role: {Type: String, Default: primary}, Stream: {Type: String, Default: ""}}

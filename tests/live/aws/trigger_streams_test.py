@@ -6,8 +6,8 @@ import os
 import signal
 import threading
 
-from aws.triggers_test import Triggers, number, only_from
 from lib.cluster import DEADLINE, EUROPE, USA, item, main, wait_until
+from lib.triggers import Triggers, number, only_from
 
 
 class Streams(Triggers):

@@ -7,8 +7,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from aws.triggers_test import TABLE, TRIGGERS
 from lib.cluster import EUROPE, USA, Cluster, main
+from lib.triggers import TABLE, TRIGGERS
 
 
 class LeftOut(unittest.TestCase):

@@ -3,47 +3,17 @@
 """The AWS CLI, unchanged but for the endpoint: a global table over two Regions and over three, operations
 on items, 5,000 items page by page, indexes, transactions, streams, expiry and tags."""
 
-import functools
 import json
-import os
-import subprocess
-import sys
 import tempfile
 import time
-import unittest
 
-from lib.cluster import EUROPE, JAPAN, PROGRAMS, REGIONS, USA, ClusterTest, item, main, wait_until
+from lib.aws_cli import CliTest, CommandFailed
+from lib.cluster import EUROPE, JAPAN, REGIONS, USA, item, main, wait_until
 
-# Debian's, where there are several: some machines shadow it by a wrapper that starts another Python.
-AWS = "/usr/bin/aws" if os.access("/usr/bin/aws", os.X_OK) else None
 ITEMS = 5000
 
 
-class CommandFailed(Exception):
-    pass
-
-
-@functools.cache
-def cli():
-    """The CLI replaces the package botocore, so it cannot share a process with boto3."""
-    return unittest.enterModuleContext(subprocess.Popen(
-        [sys.executable, "-Wignore", f"{PROGRAMS}/aws_cli.py"], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-        text=True, env={**os.environ, "AWS_ACCESS_KEY_ID": "AKIDEXAMPLE", "AWS_SECRET_ACCESS_KEY": "secret"}))
-
-
-@unittest.skipUnless(AWS, "the AWS CLI is not installed (awscli)")
-class Cli(ClusterTest):
-    def aws(self, region, command, *arguments, service="dynamodb", **options):
-        options = [part for name, content in options.items() for part in (
-            "--" + name.replace("_", "-"),
-            content if isinstance(content, str) else json.dumps(content))]
-        print(json.dumps([service, command, *arguments, *options, "--region", region, "--output", "json",
-                          "--endpoint-url", self.cluster.endpoint(), "--no-cli-pager"]), file=cli().stdin, flush=True)
-        status, output, errors = json.loads(cli().stdout.readline())
-        if status:
-            raise CommandFailed(errors)
-        return json.loads(output.strip() or "{}")
-
+class Cli(CliTest):
     def make(self, regions, attributes=(), **options):
         self.aws(regions[0], "create-table", "--attribute-definitions",
                  "AttributeName=pk,AttributeType=S", "AttributeName=sk,AttributeType=S", *attributes,

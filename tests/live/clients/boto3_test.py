@@ -7,6 +7,7 @@ import os
 import time
 
 from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ClusterTest, main, wait_until
+from lib.schemas import definitions, keys
 from lib.sessions import new_session
 
 try:
@@ -22,14 +23,6 @@ import unittest
 
 os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
 ITEMS = 5000
-
-
-def definitions(**types):
-    return [{"AttributeName": name, "AttributeType": kind} for name, kind in types.items()]
-
-
-def keys(*names):
-    return [{"AttributeName": name, "KeyType": kind} for name, kind in zip(names, ("HASH", "RANGE"))]
 
 
 def index(name, *key, **projection):

@@ -14,10 +14,9 @@ import subprocess
 import time
 import unittest
 
-from clients import aws_cli_test  # not its class: that would be run here, too
-from clients.boto3_test import boto3
+from lib.aws_cli import AWS, CliTest
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, USA, ClusterTest, item, main
-from lib.sessions import new_session
+from lib.sessions import needs_boto3, new_session
 
 HERE = os.path.join(PROGRAMS, "js")
 
@@ -73,11 +72,10 @@ class Serving(ClusterTest):
                 for name in self.tables_kept}
 
     def dynamodb(self, region):
-        os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
         return new_session().client("dynamodb", region_name=region,
                                     endpoint_url=self.cluster.endpoint())
 
-    @unittest.skipUnless(boto3, "boto3 is not installed (python3-boto3)")
+    @needs_boto3
     def test_boto3_reads_and_writes(self):
         for table, regions in self.kept().items():
             clients = [self.dynamodb(region) for region in regions]
@@ -104,7 +102,7 @@ class Serving(ClusterTest):
                 shown = {r["RegionName"] for r in writer.describe_table(TableName=table)["Table"]["Replicas"]}
                 self.assertEqual(shown, set(regions) - {regions[number]})
 
-    @unittest.skipUnless(boto3, "boto3 is not installed (python3-boto3)")
+    @needs_boto3
     def test_boto3_reads_what_was_written_elsewhere(self):
         for table, regions in self.kept().items():
             clients, stale, started = [self.dynamodb(region) for region in regions], 0, time.monotonic()
@@ -120,10 +118,10 @@ class Serving(ClusterTest):
                   f"{time.monotonic() - started:.1f} s, {stale} stale", flush=True)
             self.assertEqual(stale, 0)
 
-    @unittest.skipUnless(aws_cli_test.AWS, "the AWS CLI is not installed (awscli)")
+    @unittest.skipUnless(AWS, "the AWS CLI is not installed (awscli)")
     def test_cli_reads_and_writes(self):
         for table, regions in self.kept().items():
-            aws = lambda region, command, *more, **options: aws_cli_test.Cli.aws(
+            aws = lambda region, command, *more, **options: CliTest.aws(
                 self, region, command, *more, table_name=table, **options)
             aws(regions[0], "put-item", item=item(pk="cli", n=1))
             read = lambda region: aws(region, "get-item", "--consistent-read", key=item(pk="cli")).get("Item")

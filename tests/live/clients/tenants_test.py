@@ -11,10 +11,10 @@ from pathlib import Path
 
 import yaml
 
-from clients.helpers_test import PIP, RUNNERS, WORK, Project, needs_node, needs_python, packages
-from harness.manual_test import blocks
 from lib import notes
 from lib.cluster import EUROPE, ROOT, TIDEMARK, USA, main
+from lib.helper_packages import PIP, RUNNERS, Project, needs_node, needs_python, packages
+from lib.manual import blocks
 from lib.processes import free_ports
 
 EXAMPLE = Path(ROOT, "docs/examples/tenants")
@@ -32,10 +32,6 @@ TIDEMARK_DRAINS = "evacuate.mjs", ", now: true", ""
 
 def rules(*texts):
     return "cluster.yaml", "map: {tenant: tenants.csv}", f"rules: {list(texts)}"
-
-
-def tearDownModule():
-    shutil.rmtree(WORK)
 
 
 @functools.cache

@@ -11,10 +11,10 @@ import struct
 import threading
 
 from lib.cluster import SANITIZED, USA, Client, ClusterTest, authorization, item, main, wait_until
+from lib.raw_requests import PREFACE, frame
 
 # Sanitizers keep freed memory and shadow it: there the bound only catches what grows without one.
 GROWTH_KIB = 400_000 if SANITIZED else 60_000
-PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 SETTINGS = b"\0\0\0\4\0\0\0\0\0"
 
 
@@ -24,10 +24,6 @@ def head(length=None, extra=b"", target=b"DynamoDB_20120810.ListTables"):
     if length is not None:
         text += b"Content-Length: %d\r\n" % length
     return text + extra + b"\r\n"
-
-
-def frame(kind, flags, stream, payload):
-    return struct.pack(">I", len(payload))[1:] + bytes((kind, flags)) + struct.pack(">I", stream) + payload
 
 
 class Hostile(ClusterTest):

@@ -18,19 +18,12 @@ import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from dynamodb.bad_requests_test import PREFACE, frame
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, Cluster, authorization, item, main, wait_until
-from verdicts.journal_test import Run
+from lib.program_run import Run
+from lib.raw_requests import PREFACE, frame, request, send
 
 CROWD, HALF_CLOSED_MAX = 2000, 1024
-
-
-def request(operation, region=USA, **members):
-    body = json.dumps({"TableName": "orders", **members})
-    return (f"POST / HTTP/1.1\r\nHost: 127.0.0.1\r\nX-Amz-Target: DynamoDB_20120810.{operation}\r\n"
-            f"Authorization: {authorization(region)}\r\nContent-Type: application/x-amz-json-1.0\r\n"
-            f"Content-Length: {len(body)}\r\n\r\n{body}").encode()
 
 
 def literal(text):
@@ -40,12 +33,6 @@ def literal(text):
 
 def last(text):
     return text.replace(b"Host", b"Connection: close\r\nHost")
-
-
-def send(port, operation, **members):
-    connection = socket.create_connection(("127.0.0.1", port), DEADLINE)
-    connection.sendall(request(operation, **members))
-    return connection
 
 
 def status_of(connection):

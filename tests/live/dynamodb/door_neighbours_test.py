@@ -9,10 +9,10 @@ import select
 import unittest
 from pathlib import Path
 
-from dynamodb.door_crowds_test import send
 from lib import followers
 from lib.cluster import EUROPE, JAPAN, SANITIZED, USA, Cluster, item, main, wait_until
 from lib.processes import peak_kib
+from lib.raw_requests import send
 
 
 class Neighbours(unittest.TestCase):

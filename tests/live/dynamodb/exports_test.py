@@ -12,12 +12,11 @@ import json
 import os
 import random
 import time
-import unittest
 from pathlib import Path
 
-from clients.boto3_test import boto3, definitions, keys
 from lib.cluster import EUROPE, USA, ClusterTest, main, wait_until
-from lib.sessions import new_session
+from lib.schemas import definitions, keys
+from lib.sessions import needs_boto3, new_session
 
 ITEMS = int(os.environ.get("TIDEMARK_EXPORT_ITEMS", "600"))
 SCHEMA = {"AttributeDefinitions": definitions(pk="S", sk="N"), "KeySchema": keys("pk", "sk"),
@@ -54,7 +53,7 @@ def random_items(count):
     return [{**item, "pk": {"S": f"p{n % 97}"}, "sk": {"N": str(n)}} for n, item in enumerate(items)]
 
 
-@unittest.skipUnless(boto3, "boto3 is not installed (python3-boto3)")
+@needs_boto3
 class Exports(ClusterTest):
     regions = (USA, EUROPE)
 

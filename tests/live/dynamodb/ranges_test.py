@@ -16,10 +16,10 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from dynamodb import streams_test
 from lib import notes
 from lib.cluster import (DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, ApiError, ClusterTest, Unknown, item, main,
                          wait_until)
+from lib.streams import BOTH, StreamsTest
 
 HERE = Path(PROGRAMS)
 sys.path.insert(0, str(HERE / "../../../chaos/clients/python"))
@@ -139,13 +139,12 @@ class Commands(RangesTest):
                       (folder / "out/figures.json").read_text())
 
 
-@unittest.skipUnless(streams_test.boto3, "boto3 is not installed (python3-boto3)")
-class Forks(RangesTest, streams_test.StreamsTest):
+class Forks(RangesTest, StreamsTest):
     regions = (USA,)
 
     def setUp(self):
         super().setUp()
-        self.client().create(self.table, StreamSpecification=streams_test.BOTH)
+        self.client().create(self.table, StreamSpecification=BOTH)
 
     def write(self, numbers):
         """A repeated put changes nothing, and so has no second record."""

@@ -8,7 +8,7 @@ import os
 import threading
 import unittest
 
-from clients import aws_cli_test
+from lib.aws_cli import CliTest, CommandFailed
 from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ClusterTest, item, main, wait_until
 from lib.sessions import new_session
 
@@ -148,16 +148,13 @@ class Boto3(Transactions):
         self.assertIsNone(self.client(USA).get(self.table + "-plain", pk="a"))
 
 
-@unittest.skipUnless(aws_cli_test.AWS, "the AWS CLI is not installed (awscli)")
-class Cli(Transactions):
-    aws = aws_cli_test.Cli.aws
-
+class Cli(Transactions, CliTest):
     def test_two_regions(self):
         self.cluster.make_global(self.table, (USA, EUROPE))
         self.aws(USA, "transact-write-items", transact_items=[self.put(pk="a", v=1), self.put(pk="b", v=1)])
         check = {"ConditionCheck": {"TableName": self.table, "Key": item(pk="a"),
                                     "ConditionExpression": "attribute_not_exists(pk)"}}
-        with self.assertRaisesRegex(aws_cli_test.CommandFailed,
+        with self.assertRaisesRegex(CommandFailed,
                                     r"TransactionCanceledException.*\[None, ConditionalCheckFailed\]"):
             self.aws(USA, "transact-write-items", transact_items=[self.put(pk="c", v=1), check])
         for region in (USA, EUROPE):

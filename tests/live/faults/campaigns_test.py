@@ -20,9 +20,9 @@ from pathlib import Path
 
 import yaml
 
-from harness.manual_test import blocks
 from lib.cluster import DEADLINE, LIVE, ROOT, TIDEMARK, main, wait_until
-from verdicts.report_files_test import JUNIT
+from lib.junit import JUNIT
+from lib.manual import blocks
 
 EXAMPLES = Path(ROOT, "docs/examples")
 LOSS = """name: loss

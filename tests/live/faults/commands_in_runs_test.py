@@ -9,8 +9,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import EUROPE, USA, main
-from verdicts.journal_test import PASS, UNKNOWN, Run
-from verdicts.program_times_test import SLOW
+from lib.program_run import Run
+from lib.runs import PASS, SLOW, UNKNOWN
 
 START = """
 import contextlib, os, subprocess, time

@@ -13,19 +13,14 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from xml.etree import ElementTree
 
-from clients import helpers_test
-from clients.helpers_test import CLIENTS, LATE, PIP, RUNNERS, WORK, Project, needs_node, needs_python, packages
 from lib.cluster import BUILD, main
+from lib.helper_packages import CLIENTS, LATE, PIP, RUNNERS, WORK, Project, needs_node, needs_python, packages
 
 sys.path.insert(0, str(CLIENTS / "python"))
 import tidemark  # noqa: E402
 
 STORY = "lost-answer@us-east-1:UpdateItem:orders:1"
 ID = "lost-answer@a15c9038a4e0"  # users' files hold such ids, so it must never change
-
-
-def tearDownModule():
-    helpers_test.tearDownModule()
 
 
 class Cases:

@@ -5,8 +5,8 @@ left behind after SIGINT and after kill -9, a program of the user's as workload,
 again from its files is judged the same."""
 
 import bisect
-import gzip
 import glob
+import gzip
 import json
 import os
 import re
@@ -21,7 +21,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, ROOT, TIDEMARK, children_of, is_running, main, wait_until
-from lib.drill import json_lines
+from lib.runs import json_lines
 
 PASS, WRONG, HARNESS, UNKNOWN, SLOW = range(5)
 WORDS = "pass", "wrong", "harness error", "unknown", "too slow"

@@ -19,7 +19,7 @@ import threading
 import time
 
 from lib.cluster import DEADLINE, TIDEMARK, children_of
-from verdicts.seeded_losses_test import replaced, shipped
+from lib.shipped import replaced, shipped
 
 NAME = "soak"
 MODES = ("eventual", "strong")

@@ -17,8 +17,9 @@ import yaml
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
-from lib.drill import HARNESS, OVERWRITTEN, PASS, WRONG, json_lines
 from lib.processes import children_of, is_running
+from lib.runs import HARNESS, PASS, WRONG, json_lines
+from lib.scripted_run import OVERWRITTEN
 from lib.stacks import SERVICE, TABLES
 
 CLUSTER = {"regions": [USA, EUROPE], "durability": "os"}

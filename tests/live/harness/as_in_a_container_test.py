@@ -16,7 +16,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ApiError, Client, Unknown, main, wait_until
-from lib.drill import HARNESS, PASS
+from lib.runs import HARNESS, PASS
 from lib.sandbox import require_namespaces
 from lib.stacks import TABLES
 

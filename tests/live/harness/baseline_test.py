@@ -15,9 +15,9 @@ import tempfile
 import threading
 import unittest
 
-from harness.reset_test import ask, data_of, reset
 from lib.cluster import (DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, Unknown, item, main,
                          wait_until)
+from lib.control import ask, data_of, reset
 from lib.engine import COPIES, POSTGRESQL
 from lib.processes import children_of
 

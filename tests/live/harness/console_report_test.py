@@ -8,10 +8,10 @@ import os
 import time
 import unittest
 
-from harness.console_test import CONTRASTS, SHOTS, linked_items
 from lib import notes
 from lib.browser import MISSING, Browser
 from lib.cluster import EUROPE, USA, Cluster, item, main, wait_until
+from lib.pages import CONTRASTS, SHOTS, linked_items
 
 UNKNOWN = "unknown: quiet"
 HIDDEN = "return [...document.querySelectorAll('#missing, .told')].map((e) => e.scrollHeight - e.clientHeight)"

@@ -5,9 +5,9 @@
 import os
 import unittest
 
-from harness.console_test import SHOTS
 from lib.browser import MISSING, Browser
 from lib.cluster import EUROPE, USA, main, wait_until
+from lib.pages import SHOTS
 from lib.stacks import Stacks
 
 

@@ -13,8 +13,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, Cluster, main
-from lib.drill import HARNESS, PASS, json_lines
 from lib.refusals import expect_refusal
+from lib.runs import HARNESS, PASS, json_lines
 from lib.stacks import QUICK, SERVICE, TABLES
 
 TOP = (f"tables: {TABLES}\n"

@@ -18,6 +18,7 @@ import unittest.mock
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, JAPAN, REGIONS, USA, ApiError, Client, Cluster, item, main, wait_until
+from lib.control import ask, data_of, reset
 from lib.engine import leveldb_only
 
 os.environ.update(AWS_ACCESS_KEY_ID="AKIDEXAMPLE", AWS_SECRET_ACCESS_KEY="secret")
@@ -26,26 +27,6 @@ try:
     import botocore.config
 except ImportError:
     boto3 = None
-
-
-def ask(cluster, method, path, body=None, status=200):
-    """The answer of the control API. With status=None, its status too."""
-    client = Client(None, cluster.control_port)
-    try:
-        got, _, content = client.http(method, path, b"" if body is None else json.dumps(body))
-    finally:
-        client.close()
-    answer = json.loads(content) if content else None
-    assert status in (None, got), (method, path, got, answer)
-    return answer if status else (got, answer)
-
-
-def reset(cluster):
-    return ask(cluster, "POST", "/v1/reset")
-
-
-def data_of(cluster, *names):
-    return os.path.join(cluster.data, "regions", *names)
 
 
 def without(value, *names):

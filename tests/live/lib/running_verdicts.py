@@ -2,6 +2,7 @@
 """Requests, faults and questions for the tests of verdicts on a running cluster."""
 
 import json
+import time
 import unittest
 
 from lib import notes
@@ -120,3 +121,10 @@ class EdgeTest(unittest.TestCase):
             told = [event["text"] for event in self.ask("events")["events"] if " acknowledged write" in event["text"]]
             return len(told) >= count and told
         return wait_until("the losses are counted", texts)
+
+
+def moment_ms():
+    """A time after all earlier requests, and before all later ones."""
+    moment = int(time.time() * 1000) + 2
+    wait_until("the clock has moved on", lambda: time.time() * 1000 > moment + 1, poll=0.001)
+    return moment

@@ -13,7 +13,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib.cluster import DEADLINE, PROGRAMS, ROOT, USA, wait_until
-from lib.drill import json_lines, play
+from lib.runs import json_lines
+from lib.scripted_run import play
 
 EXAMPLES, INSTALLED = Path(ROOT, "docs/examples/sdks"), Path(ROOT, "build/sdks")
 ENVIRONMENT = {**os.environ, "AWS_ACCESS_KEY_ID": "ADMIN", "AWS_SECRET_ACCESS_KEY": "secret",
@@ -103,21 +104,21 @@ def call_failed_region(verb, commands, flags=(), calls=1, patience=2 * DEADLINE)
 
     Returns for each program a list with (tries, seconds) of each call. The journal counts the tries. The seconds are
     None for a call that has outlasted the patience."""
-    def script(drill):
-        drill.begin({"for": 3600}, budgets={"wall": "2h"})
-        drill.make_global("orders")
-        programs = {name: drill.spawn([*command, drill.endpoint(), USA, *flags], env=ENVIRONMENT)
+    def script(run):
+        run.begin({"for": 3600}, budgets={"wall": "2h"})
+        run.make_global("orders")
+        programs = {name: run.spawn([*command, run.endpoint(), USA, *flags], env=ENVIRONMENT)
                     for name, command in commands.items()}
         for name, program in programs.items():  # the first call of a JVM can take longer than a short timeout
             wait_until(f"{name} writes", lambda: ask(program, "first", 5 * DEADLINE) == "written\n", 5 * DEADLINE)
-        drill.region(verb, USA)
+        run.region(verb, USA)
         keys = {name: [f"<{number}-{call}>" for call in range(calls)] for number, name in enumerate(programs)}
         with ThreadPoolExecutor(len(programs)) as pool:
             seconds = list(pool.map(lambda name: [time_failure(programs[name], key, patience) for key in keys[name]],
                                     programs))
-        drill.region({"kill": "restart", "pause": "resume"}[verb], USA)
-        drill.finish()
-        lines = [json.dumps(line) for line in json_lines(drill.out / "journal.ndjson.gz")]
+        run.region({"kill": "restart", "pause": "resume"}[verb], USA)
+        run.finish()
+        lines = [json.dumps(line) for line in json_lines(run.out / "journal.ndjson.gz")]
         return {name: [(sum(key in line for line in lines), took) for key, took in zip(keys[name], times)]
                 for name, times in zip(programs, seconds)}
     return play([], script)

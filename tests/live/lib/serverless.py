@@ -10,8 +10,8 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK
-from lib.drill import PASS, json_lines
 from lib.processes import debian_first
+from lib.runs import PASS, json_lines
 from lib.sandbox import require_namespaces
 
 APPLICATIONS, EXAMPLE = Path(PROGRAMS, "serverless"), Path(ROOT, "docs/examples/serverless")

@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Sessions of boto3 that share the services' models. Reading those takes a tenth of a second."""
+"""Sessions of boto3 with made-up keys. They share the services' models, which take a tenth of a second to read."""
 
 import functools
+import importlib.util
+import unittest
+
+needs_boto3 = unittest.skipUnless(importlib.util.find_spec("boto3"), "boto3 is not installed (python3-boto3)")
 
 
 @functools.cache
@@ -15,4 +19,4 @@ def new_session():
     import botocore.session
     core = botocore.session.get_session()
     core.register_component("data_loader", loader())
-    return boto3.Session(botocore_session=core)
+    return boto3.Session("AKIDEXAMPLE", "secret", botocore_session=core)

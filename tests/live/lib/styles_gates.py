@@ -15,7 +15,7 @@ import urllib.parse
 
 from lib import notes
 from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
-from lib.drill import json_lines
+from lib.runs import json_lines
 from lib.styles_record import SETTLE_S, Record, Scan
 from programs.styles_program import HOME, NEIGHBOUR, STANDBY
 

@@ -10,28 +10,11 @@ import unittest
 from pathlib import Path
 
 from lib import notes
+from lib.accounts import ACCOUNTS, OPTIONS, PAIRS, READ, SETTINGS, WRITE, arn, policy
 from lib.aws_call import SCHEMA, ServiceTest
 from lib.cluster import DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, item, main, wait_until
 
-ACCOUNTS = {USA: "111122223333", EUROPE: "444455556666", JAPAN: "777788889999"}
-PAIRS = [f"{region}={account}" for region, account in ACCOUNTS.items()]
-OPTIONS = ("--account", ",".join(PAIRS))
-READ, WRITE, SETTINGS = "ReadDataForReplication", "WriteDataForReplication", "ReplicateSettings"
 SOURCE, REPLICA = (f"{ROOT}/tests/fixtures/tables/accounts/{name}.template.json" for name in ("Source", "Replica"))
-
-
-def arn(region):
-    return f"arn:aws:dynamodb:{region}:{ACCOUNTS[region]}:table/orders"
-
-
-def policy(region, actions=(READ, WRITE, SETTINGS)):
-    return json.dumps({"Version": "2012-10-17", "Statement": [
-        {"Effect": "Allow", "Action": [f"dynamodb:{action}" for action in actions], "Resource": arn(region),
-         "Principal": {"Service": ["replication.dynamodb.amazonaws.com"]},
-         "Condition": {"StringEquals": {"aws:SourceAccount": list(ACCOUNTS.values()),
-                                        "aws:SourceArn": [arn(each) for each in REGIONS]}}},
-        {"Effect": "Allow", "Action": ["dynamodb:AssociateTableReplica"], "Resource": arn(region),
-         "Principal": {"AWS": list(ACCOUNTS.values())}}]})
 
 
 class Accounts(ServiceTest):

@@ -25,7 +25,7 @@ import botocore.exceptions
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, JAPAN, REGIONS, TIDEMARK, USA, Client, Cluster, item, main, wait_until
 from lib.engine import COPIES, POSTGRESQL, leveldb_only, store_options
-from replication.conflict_ledger_test import KEYS, TABLE, LedgerWrites, losers
+from lib.ledger_writes import KEYS, TABLE, LedgerWrites, losers
 
 REFUSAL = r"this store was forgotten at \d\d:\d\d:\d\d UTC; deleted items would come back from it"
 

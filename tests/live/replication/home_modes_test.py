@@ -14,9 +14,9 @@ from concurrent.futures import ThreadPoolExecutor
 import boto3
 from botocore.exceptions import ClientError
 
-from clients.aws_cli_test import AWS
+from lib.aws_cli import AWS
 from lib.cluster import DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, USA, ApiError, ClusterTest, item, main, wait_until
-from replication.homes_test import control
+from lib.control import control
 
 JS = os.path.join(ROOT, "tests/live/programs/js")
 MODES = ("observe", "reject", "forward")  # each is also the name of a table in that mode

@@ -17,7 +17,8 @@ import threading
 
 from lib import notes
 from lib.cluster import EUROPE, JAPAN, REGIONS, USA, ApiError, Cluster, ClusterTest, Unknown, item, main, wait_until
-from replication.homes_test import SEED, control, counts
+from lib.control import control
+from lib.homes import SEED, counts
 
 SEEDS = int(os.environ.get("TIDEMARK_MOVE_SEEDS", "2"))
 HOUR_MS = 3600000

@@ -14,7 +14,8 @@ import unittest
 
 from lib import engine
 from lib.cluster import EUROPE, JAPAN, USA, ApiError, Client, Cluster, Unknown, item, main, wait_until
-from replication.homes_test import control, counts, now_ms
+from lib.control import control
+from lib.homes import counts, now_ms
 
 ROUNDS = int(os.environ.get("TIDEMARK_WIPE_ROUNDS", "1"))
 WRITERS = 3

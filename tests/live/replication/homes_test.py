@@ -13,8 +13,10 @@ import tempfile
 import time
 import unittest
 
-from lib.cluster import (DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, ApiError, Client, Cluster, ClusterTest,
-                         item, main, wait_until)
+from lib.cluster import (DEADLINE, EUROPE, JAPAN, REGIONS, ROOT, TIDEMARK, USA, ApiError, Cluster, ClusterTest, item,
+                         main, wait_until)
+from lib.control import control
+from lib.homes import SEED, counts, now_ms
 
 try:
     import boto3
@@ -24,25 +26,8 @@ except ImportError:
     boto3 = None
 
 WRITES = int(os.environ.get("TIDEMARK_HOME_WRITES", "400"))
-SEED = int(os.environ.get("TIDEMARK_SEED", "1"))
 HEADER, STRAY = "x-tidemark-stray", f"home={EUROPE}, written={USA}"
 needs_boto3 = unittest.skipUnless(boto3, "boto3 is not installed (python3-boto3)")
-
-
-def control(cluster, method, path, body=None, status=200):
-    client = Client(None, cluster.control_port)
-    answer = client.http(method, "/v1/" + path, json.dumps(body) if body is not None else b"")
-    client.close()
-    assert answer[0] == status, answer
-    return json.loads(answer[2])
-
-
-def counts(told):
-    return {name: told[name] for name in ("home", "stray", "failover_writes", "settling", "no_rule") if told[name]}
-
-
-def now_ms():
-    return time.time_ns() // 10**6
 
 
 class Homes(ClusterTest):

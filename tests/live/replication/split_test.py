@@ -8,13 +8,13 @@ import shutil
 import subprocess
 import unittest
 
-from clients.js_test import HERE as JS
-from lib.cluster import DEADLINE, EUROPE, REGIONS, USA, Client, ClusterTest, item, main, wait_until
+from lib.cluster import DEADLINE, EUROPE, PROGRAMS, REGIONS, USA, Client, ClusterTest, item, main, wait_until
 from programs.tables_program import disassociate, stands_alone, write_while_leaving
 
 
 class Split(ClusterTest):
-    @unittest.skipUnless(shutil.which("node") and os.path.isdir(f"{JS}/node_modules"), "the SDK is not installed")
+    @unittest.skipUnless(shutil.which("node") and os.path.isdir(f"{PROGRAMS}/js/node_modules"),
+                         "the SDK is not installed")
     def test_cut_and_kill_then_index_and_stream_go_on(self):
         cluster, table, europe = self.cluster, self.table, self.client(EUROPE)
         self.client().create(table, sort=True, GlobalSecondaryIndexes=[{
@@ -25,7 +25,7 @@ class Split(ClusterTest):
         cluster.cut_both(USA, EUROPE)
         for region in REGIONS:
             self.client(region).put(table, pk=region, sk="before")
-        subprocess.run(["node", "--no-warnings", f"{JS}/disassociate.mjs", cluster.endpoint(), EUROPE, table],
+        subprocess.run(["node", "--no-warnings", f"{PROGRAMS}/js/disassociate.mjs", cluster.endpoint(), EUROPE, table],
                        check=True, timeout=DEADLINE)
         cluster.command("region", "kill", EUROPE)
         cluster.command("region", "restart", EUROPE)

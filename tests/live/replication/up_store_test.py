@@ -14,11 +14,9 @@ import tempfile
 import unittest
 from pathlib import Path
 
-from harness.reset_test import ask, data_of, reset
-from lib import engine
-from lib import notes
-from lib import postgresql
+from lib import engine, notes, postgresql
 from lib.cluster import BUILD, DEADLINE, EUROPE, JAPAN, ROOT, TIDEMARK, USA, Client, Cluster, main, wait_until
+from lib.control import ask, data_of, reset
 from lib.openapi_check import OpenApiCheck
 from lib.processes import free_ports
 

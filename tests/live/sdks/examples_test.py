@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 from lib.cluster import DEADLINE, EUROPE, USA, Cluster, ClusterTest, main
 from lib.sdk_examples import (ENVIRONMENT, EXAMPLES, build, call_failed_region, documented_errors, needs_sdks,
                               wait_for_outcome)
-from verdicts.units_test import lose_writes_of
+from lib.units import lose_writes_of
 
 
 @needs_sdks

@@ -16,11 +16,11 @@ import zipfile
 from pathlib import Path
 from xml.etree import ElementTree
 
-from clients.operations_test import Recording
-from harness.manual_test import blocks
 from lib.cluster import BUILD, DEADLINE, PROGRAMS, ROOT, TIDEMARK, Cluster, main, wait_until
+from lib.manual import blocks
 from lib.planted_keys import assert_made_up, assert_passed, plant, read_variables
 from lib.processes import children_of, is_running
+from lib.recording import Recording
 from lib.sdk_examples import QUICK_JVM
 
 EXAMPLES = Path(ROOT, "chaos/clients/examples")

@@ -11,10 +11,10 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from clients.lambda_test import HANDLERS, HEADERS, NODE_COMMAND, PYTHON_PATH, TARGET, Served
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, main
-from lib.drill import PASS, SLOW, json_lines
+from lib.lambda_command import HANDLERS, HEADERS, NODE_COMMAND, PYTHON_PATH, TARGET, Served
+from lib.runs import PASS, SLOW, json_lines
 from lib.sdk_examples import ENVIRONMENT, INSTALLED, needs_sdks
 from lib.stacks import TABLES
 

@@ -18,7 +18,7 @@ from pathlib import Path
 
 from lib import inheritance
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, REGIONS, ROOT, ApiError, Cluster, Unknown, item, main, wait_until
-from lib.drill import play
+from lib.scripted_run import play
 
 FIRST_SEED = int(os.environ.get("TIDEMARK_SEED", "1"))
 TABLE, KEYS = "locks", "abcdefgh"
@@ -111,22 +111,22 @@ class Agreement(unittest.TestCase):
     def test_both_object_to_stale_reads(self):
         play([], self.read_from_a_slow_disk)
 
-    def read_from_a_slow_disk(self, drill):
+    def read_from_a_slow_disk(self, run):
         """With this bug, a read does not wait until the disk has the item. Only a scenario can slow a disk."""
-        drill.program, drill.options = f"{ROOT}/build/test/planted/tidemark", ("--plant", "read-unstable")
+        run.program, run.options = f"{ROOT}/build/test/planted/tidemark", ("--plant", "read-unstable")
         slow = {"at": 0, "do": "disk.slow", "region": EUROPE, "calls": "write", "delay": "20ms"}
-        drill.begin({"faults": [slow]}, regions=REGIONS, cluster={"mode": "strong", "durability": "fsync"})
-        history = History(drill, FIRST_SEED)
+        run.begin({"faults": [slow]}, regions=REGIONS, cluster={"mode": "strong", "durability": "fsync"})
+        history = History(run, FIRST_SEED)
         history.read_all()
 
         def is_illegal():
             history.burst()
             return self.porcupine(history) == "Illegal"
         wait_until("Porcupine objects", is_illegal)
-        report = drill.command("report", "--json")
+        report = run.command("report", "--json")
         self.assertIs(report["figures"]["linearizable"], False, report["text"])
-        drill.process.terminate()
-        drill.process.wait(DEADLINE)
+        run.process.terminate()
+        run.process.wait(DEADLINE)
 
 
 if __name__ == "__main__":

@@ -8,8 +8,8 @@ import subprocess
 import tempfile
 from pathlib import Path
 
-from aws import dax_test
 from lib.cluster import DEADLINE, PROGRAMS, USA, ApiError, main
+from lib.dax import SignedDaxTest, clusters
 from lib.sdk_examples import ENVIRONMENT, INSTALLED, ask, needs_sdks
 
 ADMIN = {"UserName": "admin", "AccessKeys": [{"AccessKeyId": "ADMIN", "SecretAccessKey": "secret"}],
@@ -17,9 +17,7 @@ ADMIN = {"UserName": "admin", "AccessKeys": [{"AccessKeyId": "ADMIN", "SecretAcc
 
 
 @needs_sdks
-class Python(dax_test.DaxTest):
-    direct = dax_test.Secure.direct
-
+class Python(SignedDaxTest):
     @classmethod
     def setUpClass(cls):
         users = Path(cls.enterClassContext(tempfile.TemporaryDirectory()), "users.json")
@@ -53,7 +51,7 @@ class Python(dax_test.DaxTest):
             except ApiError as error:
                 error.body.pop("CancellationReasons", None)  # this client does not decode them
                 raise
-        self.compare("dax", "boto3", dax_test.clusters(self.cluster)[USA, "tidemark"]["url"], "SSL_CERT_FILE", direct)
+        self.compare("dax", "boto3", clusters(self.cluster)[USA, "tidemark"]["url"], "SSL_CERT_FILE", direct)
 
 
 if __name__ == "__main__":

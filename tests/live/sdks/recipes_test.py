@@ -12,10 +12,10 @@ import unittest
 from pathlib import Path
 from types import SimpleNamespace
 
-from harness.manual_test import Block, blocks, run_blocks
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, main
-from lib.drill import PASS, json_lines
+from lib.manual import Block, blocks, run_blocks
+from lib.runs import PASS, json_lines
 from lib.sandbox import Workplace, guarded, ordinary_user
 from lib.sdk_examples import INSTALLED, JAVAC, QUICK_JVM, needs_sdks
 

@@ -11,10 +11,10 @@ import unittest
 from pathlib import Path
 from types import SimpleNamespace
 
-from clients.lambda_test import HANDLERS, PYTHON_PATH
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, USA, Client, item, main, wait_until
-from lib.drill import PASS
+from lib.lambda_command import HANDLERS, PYTHON_PATH
 from lib.processes import free_ports
+from lib.runs import PASS
 from lib.sandbox import Workplace, guarded
 from lib.sdk_examples import (ENVIRONMENT, INSTALLED, build, compile_go, compile_java, documented_errors, needs_sdks,
                               wait_for_outcome)

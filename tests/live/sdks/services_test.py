@@ -14,7 +14,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK, main
-from lib.drill import HARNESS, PASS, WRONG, json_lines
+from lib.runs import HARNESS, PASS, WRONG, json_lines
 from lib.sdk_examples import INSTALLED, compile_go, needs_sdks
 
 MODULES = Path(PROGRAMS, "libraries/node_modules")

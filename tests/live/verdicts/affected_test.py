@@ -18,8 +18,9 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA
-from lib.drill import PASS, UNKNOWN, WRONG, command_line, expect, json_lines
 from lib.inheritance import TEST_NAME
+from lib.runs import PASS, UNKNOWN, WRONG, json_lines
+from lib.scripted_run import command_line, expect
 from lib.stacks import QUICK
 from lib.styles_gates import table_file
 

@@ -18,7 +18,7 @@ from concurrent.futures import ProcessPoolExecutor
 from lib import notes
 from lib.checkpoint_oracle import DISK, DOWN, OVERWRITTEN, Finding, Watch, count, trail
 from lib.cluster import DEADLINE, REGIONS, wait_until
-from lib.drill import command_line
+from lib.scripted_run import command_line
 from lib.inheritance import TEST_NAME
 from lib.running_verdicts import is_all_clear
 from programs.checkpoint_program import (DEAD, DELETE, EVENTUAL, OPERATIONS, PAUSED, REGIONAL, SERVING, STRONG, Program,

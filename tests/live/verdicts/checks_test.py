@@ -9,9 +9,10 @@ import unittest
 import xml.etree.ElementTree as ElementTree
 
 import yaml
+
 from lib import notes
 from lib.cluster import EUROPE, ROOT, TIDEMARK, USA, main
-from lib.drill import HARNESS, PASS, SLOW, WRONG
+from lib.runs import HARNESS, PASS, SLOW, WRONG
 from lib.sandbox import Workplace
 
 CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "responses", "triggers", "homes", "crashes", "check"]

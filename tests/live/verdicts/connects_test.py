@@ -13,7 +13,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, ApiError, Client, Cluster, main, wait_until
-from lib.drill import PASS, UNKNOWN
+from lib.runs import PASS, UNKNOWN
 
 BROKEN = 4
 TABLE = {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST",

@@ -21,7 +21,7 @@ from pathlib import Path
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, authorization, main, wait_until
 from lib.drawn_runs import TABLES, Program, save
-from lib.drill import HARNESS, WRONG, json_lines
+from lib.runs import HARNESS, WRONG, json_lines
 
 SEEDS = int(os.environ.get("TIDEMARK_SEEDS", 60))
 FIXTURES = Path(ROOT, "tests/fixtures")

@@ -20,7 +20,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, main, wait_until
-from lib.drill import HARNESS, PASS, UNKNOWN, json_lines
+from lib.runs import HARNESS, PASS, UNKNOWN, json_lines
 from lib.stacks import QUICK, SERVICE, TABLES
 
 SLOW = 4

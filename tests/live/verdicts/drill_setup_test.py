@@ -11,7 +11,7 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, main
-from lib.drill import PASS, SLOW, UNKNOWN, WRONG
+from lib.runs import PASS, SLOW, UNKNOWN, WRONG
 from lib.stacks import QUICK, SERVICE, TABLES
 
 ERROR = 2

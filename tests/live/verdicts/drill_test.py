@@ -15,8 +15,8 @@ from unittest import mock
 
 from lib import notes
 from lib.cluster import DEADLINE, ROOT, TIDEMARK, Cluster, main
-from lib.drill import json_lines
 from lib.refusals import expect_refusal
+from lib.runs import json_lines
 
 USA, EUROPE = "us-east-1", "eu-west-1"
 SETTINGS = {"regions": [USA, EUROPE], "durability": "os",

@@ -9,9 +9,9 @@ import tempfile
 import unittest
 from urllib.parse import urlencode
 
-from harness.console_test import SHOTS
 from lib.browser import ENTER, MISSING, TAB, Browser
 from lib.cluster import EUROPE, USA, ApiError, Client, Cluster, item, main, wait_until
+from lib.pages import SHOTS
 
 TRACE = "4bf92f3577b34da6a3ce929d0e0e4736"
 MARKUP = "<img src=x> a+b&c%20\x1b[2J\x9b\u202e\n"

@@ -10,60 +10,17 @@ import gzip
 import json
 import os
 import re
-import shutil
 import subprocess
-import sys
-import tempfile
 import time
 import unittest
 
 from lib import notes
-from lib.cluster import BUILD, DEADLINE, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
+from lib.cluster import PROGRAMS, REGIONS, ROOT, TIDEMARK, USA, Client, Cluster, Unknown, item, main, wait_until
+from lib.program_run import Run
+from lib.runs import HARNESS, PASS, UNKNOWN, WRONG
 
-PASS, WRONG, HARNESS, UNKNOWN = range(4)
-HERE = os.path.join(ROOT, "tests", "live")
 XXH3 = ctypes.CDLL("libxxhash.so.0").XXH3_64bits
 XXH3.restype, XXH3.argtypes = ctypes.c_uint64, (ctypes.c_char_p, ctypes.c_size_t)
-
-
-class Run:
-    """One run of a Python program, in a directory of its own."""
-
-    def __init__(self, cleanup, words, regions=REGIONS[:2], **more):
-        self.folder = tempfile.mkdtemp(prefix="tidemark-journal-")
-        cleanup(shutil.rmtree, self.folder)
-        self.scenario = {"name": "own", "cluster": {"durability": "os", "regions": regions},
-                         "workload": {"kind": "exec", "exec": [sys.executable, *words]},
-                         "phases": [{"for": "5m"}], **more}
-        self.write_scenario("own.yaml")
-        self.verdict = self.chaos("run", "own.yaml", "--out", "out", "--quiet")
-
-    def write_scenario(self, name, **more):
-        with open(f"{self.folder}/{name}", "w") as file:
-            json.dump({**self.scenario, **more}, file)
-
-    def chaos(self, *words):
-        """The exit code, and the verdict on one line with all that went to standard error."""
-        done = subprocess.run([TIDEMARK, "chaos", *words], cwd=self.folder, text=True, capture_output=True,
-                              env={**os.environ, "PYTHONPATH": HERE, "TIDEMARK_BUILD": os.path.abspath(BUILD)},
-                              timeout=6 * DEADLINE, check=False)
-        verdict = re.match(r".*(\n  .*)*", done.stdout)[0]
-        if words[0] == "run" and "\nown: " in done.stdout:  # it prints the whole report, and saves the brief form
-            verdict = "own: " + notes.of_run(f"{self.folder}/{words[words.index('--out') + 1]}")["verdict"]
-        return done.returncode, " ".join(verdict.split()) + done.stderr
-
-    def report(self, out="out"):
-        report = notes.of_run(f"{self.folder}/{out}")
-        notes.check_explained(report)
-        return report
-
-    def expecting(self, writes):
-        self.write_scenario("out/scenario.yaml", expect={"writes": writes})
-        return self.chaos("recheck", "out")
-
-    def lines(self, out="out"):
-        with gzip.open(f"{self.folder}/{out}/journal.ndjson.gz") as file:
-            return file.readlines()
 
 
 def items(row):
@@ -80,7 +37,7 @@ class Ledger(unittest.TestCase):
 
     @classmethod
     def setUpClass(cls):
-        cls.ran = Run(cls.addClassCleanup, [f"{HERE}/programs/ledger_program.py"], REGIONS)
+        cls.ran = Run(cls.addClassCleanup, [f"{PROGRAMS}/ledger_program.py"], REGIONS)
         assert cls.ran.verdict[0] == PASS, cls.ran.verdict[1]
         with open(f"{cls.ran.folder}/ledger.json") as file:
             cls.ledger = json.load(file)

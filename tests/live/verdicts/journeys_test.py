@@ -15,8 +15,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
-from lib.drill import PASS, json_lines
 from lib.refusals import refusal_of
+from lib.runs import PASS, json_lines
 
 STORE, PROGRAMS = Path(ROOT, "docs/examples/store"), Path(ROOT, "tests/live/programs")
 WRONG, SET_UP, UNKNOWN = 1, 2, 3

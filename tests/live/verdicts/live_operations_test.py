@@ -8,8 +8,9 @@ import unittest
 
 from lib import notes
 from lib.cluster import EUROPE, USA, Client, ClusterTest, main, wait_until
+from lib.program_run import Run
+from lib.runs import PASS
 from lib.stacks import Stacks
-from verdicts.journal_test import PASS, Run
 
 
 def counts_of(report):

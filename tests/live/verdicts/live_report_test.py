@@ -20,15 +20,9 @@ from botocore.exceptions import ReadTimeoutError
 from lib import notes
 from lib.cluster import EUROPE, TIDEMARK, USA, Client, Cluster, main, wait_until
 from lib.engine import POSTGRESQL
+from lib.running_verdicts import moment_ms
 
 DISK, DOWN = "lost_with_disk", "region_down"
-
-
-def moment_ms():
-    """A time after all earlier requests, and before all later ones."""
-    moment = int(time.time() * 1000) + 2
-    wait_until("the clock has moved on", lambda: time.time() * 1000 > moment + 1, poll=0.001)
-    return moment
 
 
 class Lost(unittest.TestCase):

@@ -10,33 +10,11 @@ import random
 import sys
 
 from lib.cluster import DEADLINE, REGIONS, wait_until
-from lib.drill import DISK, DOWN_S, OVERWRITTEN, PASS, Late, expect, play_seeds, power_cut, wipe
+from lib.loss_rounds import ROUND_S, draw_round
+from lib.runs import PASS
+from lib.scripted_run import DISK, DOWN_S, OVERWRITTEN, Late, expect, play_seeds, power_cut, wipe
 from programs import trail_program
 from programs.trail_program import NEVER_WRITTEN, trail_of, unfold
-
-ROUND_S = 1.5  # for each loss
-
-
-def draw_disturbance(draw, region):
-    return draw.choice((
-        {"do": "process.kill", "region": region},
-        {"do": "process.pause", "region": region},
-        {"do": "link.cut", "from": region, "to": "all", "direction": "both"},
-        {"do": "client.block", "region": region, "how": draw.choice(("cut", "blackhole", "reset"))},
-        {"do": "api.throttle", "region": region, "percent": 40}))
-
-
-def draw_round(draw, number, loss, regions):
-    """A Region's writes are held up, and it loses data. Meanwhile another Region is disturbed."""
-    start = number * ROUND_S
-    victim, at = loss["region"], start + draw.uniform(0.6, 1)
-    others = [region for region in regions if region != victim]
-    hold = draw.choice(({"do": "link.cut", "to": "all", "id": f"alone-{number}"},
-                        {"do": "link.cut", "to": draw.choice(others)},
-                        {"do": "link.delay", "to": "all", "delay": f"{draw.randrange(100, 400)}ms",
-                         "at": start, "for": ROUND_S - 0.1}))
-    return [{"from": victim, "at": at - 0.5, "for": 0.6, **hold}, {**loss, "at": at, "id": f"loss-{number}"},
-            {**draw_disturbance(draw, draw.choice(others)), "at": start + draw.uniform(0.1, 0.9), "for": 0.4}]
 
 
 def kill_before_the_answers(region):
@@ -70,36 +48,36 @@ def draw_plan(seed):
             "create_again": draw.random() < 0.7, "clean_up": draw.random() < 0.3}
 
 
-def make_tables(drill, plan):
+def make_tables(run, plan):
     for table, (mode, regions) in plan["tables"].items():
-        (drill.make_strong if mode == "strong" else drill.make_global)(table, regions)
+        (run.make_strong if mode == "strong" else run.make_global)(table, regions)
 
 
-def run_writers(drill, plan):
+def run_writers(run, plan):
     """The writers' ledgers."""
     count = plan["processes"]
-    shares = [{**plan, "writers": plan["writers"][i::count], "door": drill.front, "pause_s": 0.015 * drill.slowness}
+    shares = [{**plan, "writers": plan["writers"][i::count], "door": run.front, "pause_s": 0.015 * run.slowness}
               for i in range(count)]
-    programs = [drill.spawn([sys.executable, trail_program.__file__, json.dumps(share)]) for share in shares]
-    make_tables(drill, plan)
+    programs = [run.spawn([sys.executable, trail_program.__file__, json.dumps(share)]) for share in shares]
+    make_tables(run, plan)
     for program in programs:
         print(file=program.stdin, flush=True)
     for program in programs:
-        expect.assertEqual(drill.read_line(program), "ready")
+        expect.assertEqual(run.read_line(program), "ready")
     if plan["synced"]:
-        drill.sync(plan["synced"])
-    drill.next_phase()
+        run.sync(plan["synced"])
+    run.next_phase()
     for program in programs:
         print(file=program.stdin, flush=True)
-    drill.next_phase()
+    run.next_phase()
     return [ledger for program in programs for ledger in json.loads(program.communicate(timeout=DEADLINE)[0])]
 
 
-def last_items(drill, plan):
+def last_items(run, plan):
     """{table: {key: item}} of the tables that are left."""
-    names = {region: wait_until("the Region serves", lambda: drill.direct(region).call("ListTables"))["TableNames"]
+    names = {region: wait_until("the Region serves", lambda: run.direct(region).call("ListTables"))["TableNames"]
              for region in plan["regions"]}
-    return {table: {item["pk"]["S"]: item for item in drill.wait_equal(table, regions)}
+    return {table: {item["pk"]["S"]: item for item in run.wait_equal(table, regions)}
             for table, (_, regions) in plan["tables"].items() if table in names[regions[0]]}
 
 
@@ -180,11 +158,11 @@ def is_about(line, write, began_ns):
              "delete" if write["kind"] == "Delete" else "put") and write["version"] in (None, line["version"]))
 
 
-def compare(drill, oracle):
+def compare(run, oracle):
     """Pairs of a missing write and its line."""
-    lines, pairs, wrong = list(drill.lost), [], []
+    lines, pairs, wrong = list(run.lost), [], []
     for write in oracle.missing:
-        line = next((line for line in lines if is_about(line, write, drill.began_ns)), None)
+        line = next((line for line in lines if is_about(line, write, run.began_ns)), None)
         if not line:
             wrong.append(f"missing, and not listed: {write}")
             continue
@@ -196,23 +174,23 @@ def compare(drill, oracle):
     unanswered = {write["key"] for write in oracle.writes.values() if write["outcome"] == "unknown"}
     doubts = [line for line in lines if line["doubtful"] and line["key"]["pk"]["S"] in unanswered]
     wrong += [f"listed, and not missing: {line}" for line in lines if line not in doubts]
-    assert not wrong, "\n".join([f"{len(wrong)} differences; {drill.verdict}", *wrong[:10]])
+    assert not wrong, "\n".join([f"{len(wrong)} differences; {run.verdict}", *wrong[:10]])
     if doubts:
         raise Late("a fault cut off an answer, and the run's figures are bounds")
     rpo = [write for write, line in pairs if line["why"] == DISK]
-    drill.expect_figures(rpo_count=len(rpo), lost_updates=len(pairs) - len(rpo), lost_other=0)
+    run.expect_figures(rpo_count=len(rpo), lost_updates=len(pairs) - len(rpo), lost_other=0)
     # A writer that gives up just as its answer comes resets its connection. The journal cannot tell if it was read.
-    writes = drill.report["bounds"].get("writes") or dict.fromkeys(("at_least", "at_most"), drill.figures["writes"])
+    writes = run.report["bounds"].get("writes") or dict.fromkeys(("at_least", "at_most"), run.figures["writes"])
     unknown = sum(write["outcome"] == "unknown" for write in oracle.writes.values())
     assert writes["at_least"] <= len(oracle.promised) <= writes["at_most"] <= writes["at_least"] + unknown, writes
     # A new write after an unanswered one looks like a retry with another body.
-    repeats = drill.report["bounds"].get("repeated_writes", {})
-    expect.assertEqual(repeats.get("at_least", drill.figures["repeated_writes"]), 0)
+    repeats = run.report["bounds"].get("repeated_writes", {})
+    expect.assertEqual(repeats.get("at_least", run.figures["repeated_writes"]), 0)
     least, most = (len({(write["table"], write["key"]) for write in rpo
                         if holds(state in ("gone", "older") for state in oracle.item_states(write))})
                    for holds in (all, any))
-    expect.assertIn(drill.figures["rpo_items"], range(least, most + 1))
-    expect.assertEqual(drill.code, PASS, drill.verdict)
+    expect.assertIn(run.figures["rpo_items"], range(least, most + 1))
+    expect.assertEqual(run.code, PASS, run.verdict)
     return pairs
 
 
@@ -234,20 +212,20 @@ def totals(plan, oracle, pairs):
     return counts
 
 
-def trails(drill, seed):
+def trails(run, seed):
     plan = draw_plan(seed)
-    drill.begin({"for": 2}, {"for": plan["rounds"] * ROUND_S + 0.5, "faults": plan["faults"]}, {"do": "heal-all"},
-                regions=plan["regions"], rtt_ms=plan["rtt_ms"], cluster={"durability": plan["durability"]},
-                expect={"rpo_count": ">=0"})
-    ledgers = run_writers(drill, plan)
-    items = last_items(drill, plan)
-    (drill.folder / "ledgers.json").write_text(json.dumps({"plan": plan, "ledgers": ledgers, "items": items}))
+    run.begin({"for": 2}, {"for": plan["rounds"] * ROUND_S + 0.5, "faults": plan["faults"]}, {"do": "heal-all"},
+              regions=plan["regions"], rtt_ms=plan["rtt_ms"], cluster={"durability": plan["durability"]},
+              expect={"rpo_count": ">=0"})
+    ledgers = run_writers(run, plan)
+    items = last_items(run, plan)
+    (run.folder / "ledgers.json").write_text(json.dumps({"plan": plan, "ledgers": ledgers, "items": items}))
     deleted = [table for table in items if plan["clean_up"] and plan["tables"][table][0] != "strong"]
     for table in deleted:
-        drill.delete_table(table, plan["tables"][table][1])
-    drill.finish()
-    oracle = Oracle(ledgers, items, deleted, drill.events("fault"))
-    return totals(plan, oracle, compare(drill, oracle))
+        run.delete_table(table, plan["tables"][table][1])
+    run.finish()
+    oracle = Oracle(ledgers, items, deleted, run.events("fault"))
+    return totals(plan, oracle, compare(run, oracle))
 
 
 if __name__ == "__main__":

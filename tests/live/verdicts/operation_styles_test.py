@@ -14,10 +14,10 @@ import time
 
 from lib import notes
 from lib.cluster import EUROPE, USA, Unknown, item
-from lib.drill import PROGRAM, command_line, expect, play_all
+from lib.scripted_run import PROGRAM, command_line, expect, play_all
+from lib.styles_draws import STYLES, Draw
 from lib.styles_gates import Scenario, failover_bounds, outage_of
 from programs.styles_program import operation
-from verdicts.styles_test import STYLES, Draw
 
 TOLERANCE_S = 0.2
 PAUSE_S = 0.1
@@ -49,24 +49,24 @@ def compare(title, report, source, works, began):
 
 # ---- The styles
 
-def play_style(drill, seed, style):
+def play_style(run, seed, style):
     """A program takes 1.6 s to fail over. The users of a service report nothing, and get errors until it moves."""
     service = STYLES[style].service
     draw = Draw(seed, style, "none" if service else "slow-failover", "scenario", "kill", "front-door")
-    with Scenario(draw, drill.folder) as gate:
+    with Scenario(draw, run.folder) as gate:
         gate.play([])
     requests = sorted(gate.record.requests, key=lambda request: request.work)
     pieces = [list(piece) for _, piece in itertools.groupby(requests, lambda request: request.work)]
-    compare(style, notes.of_run(drill.out), "switch" if service else "program",
-            [Work(piece[0].start, piece[-1].end, piece[-1].ok) for piece in pieces], outage_of(drill.out)[0])
+    compare(style, notes.of_run(run.out), "switch" if service else "program",
+            [Work(piece[0].start, piece[-1].end, piece[-1].ok) for piece in pieces], outage_of(run.out)[0])
 
 
 # ---- The five programs
 
 class Program:
-    def __init__(self, drill):
-        self.drill, self.works, self.numbers = drill, [], itertools.count()
-        self.path = (drill.folder / "path").read_text().strip()
+    def __init__(self, run):
+        self.run, self.works, self.numbers = run, [], itertools.count()
+        self.path = (run.folder / "path").read_text().strip()
 
     @contextlib.contextmanager
     def work(self, name, due=None):
@@ -79,7 +79,7 @@ class Program:
     def send(self, region, call, table, key):
         """Returns None if there was no response."""
         with contextlib.suppress(Unknown):
-            return self.drill.client(region).call(
+            return self.run.client(region).call(
                 call, TableName=table, **{"Item" if call == "PutItem" else "Key": item(pk=key)})
         return None
 
@@ -110,7 +110,7 @@ class Program:
             thread.join()
 
     def kill(self):
-        self.drill.region("kill", USA)
+        self.run.region("kill", USA)
 
 
 def order_and_audit_entry(program):
@@ -143,27 +143,27 @@ def writes_are_given_up(program):
 
 
 def one_thread_polls(program):
-    fault = program.drill.ask("POST", "faults", do="link.delay", delay="1600ms", to=EUROPE, **{"from": USA})
+    fault = program.run.ask("POST", "faults", do="link.delay", delay="1600ms", to=EUROPE, **{"from": USA})
     with program.beside("PutItem"):
         program.send(USA, "PutItem", "audit", "account")
         with program.work("order"):
             while "Item" not in program.send(EUROPE, "GetItem", "audit", "account"):
                 time.sleep(PAUSE_S)
             program.send(EUROPE, "PutItem", "orders", "a")
-    program.drill.ask("DELETE", f"faults/{fault['id']}")
+    program.run.ask("DELETE", f"faults/{fault['id']}")
 
 
-def play_program(drill, script):
-    drill.begin(workload={"exec": 'echo "$TIDEMARK_OPERATIONS" >path; ' + PROGRAM})
+def play_program(run, script):
+    run.begin(workload={"exec": 'echo "$TIDEMARK_OPERATIONS" >path; ' + PROGRAM})
     for table in "orders", "audit":
-        drill.make_global(table)
-    program = Program(drill)
+        run.make_global(table)
+    program = Program(run)
     program.order(USA, "PutItem")
     script(program)
     for _ in range(8):  # these successes show the recovery
         program.order(EUROPE, "PutItem")
-    drill.finish()
-    compare(script.__name__, drill.report, "program", program.works, outage_of(drill.out)[0])
+    run.finish()
+    compare(script.__name__, run.report, "program", program.works, outage_of(run.out)[0])
 
 
 def main():

@@ -20,16 +20,17 @@ from xml.etree import ElementTree
 import yaml
 
 from harness import screenshots
-from harness.manual_test import blocks
 from lib import notes
 from lib.browser import MISSING, Browser
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
 from lib.drawn_runs import save
-from lib.drill import json_lines
+from lib.manual import blocks
 from lib.openapi_check import OpenApiCheck
 from lib.records import plain_template
 from lib.refusals import expect_refusal
+from lib.runs import json_lines
 from lib.sandbox import guarded, require_namespaces
+from lib.writer import WRITER
 
 OUTAGES = "crash destroyed hang dns errors slow isolated lagging".split()
 CHECKS = ["recovery", "rpo", "overwrites", "duplicates", "drops", "responses", "triggers", "homes", "crashes", "check"]
@@ -39,39 +40,6 @@ SHOP = Path(ROOT, screenshots.SHOP)
 FIRST_DRILL = Path(ROOT, "docs/start/first-drill.md")
 STRONG = "      MultiRegionConsistency: STRONG\n      GlobalTableWitnesses: [{Region: us-east-2}]\n"
 HOSTILE = "<img src=x onerror=alert(1)> | [a](http://b.example) ]]> \x1b[31m"
-# It starts much faster than boto3. Its words say how it ends: `crash` and `quit` at the first error, `once` at once.
-# It reports operations only with `report`.
-WRITER = f"""
-import itertools, json, os, sys, time
-os.environ["TIDEMARK_BUILD"] = "{os.path.dirname(TIDEMARK)}"
-sys.path.insert(0, "{ROOT}/tests/live")
-from lib.cluster import ApiError, Client, Unknown
-port = int(os.environ["TIDEMARK_ENDPOINT"].rpartition(":")[2])
-def put(region, key):
-    try:
-        Client(region, port, timeout=1).put("payments", id=key)
-    except (ApiError, Unknown, OSError):
-        if "crash" in sys.argv or "quit" in sys.argv:
-            sys.exit("out of luck" if "crash" in sys.argv else 0)
-        return False
-    print(key, flush=True)
-    return True
-def report(**line):
-    if "report" in sys.argv:
-        with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
-            file.write(json.dumps(line) + "\\n")
-if "list" in sys.argv:
-    sys.exit(print(*(item["id"]["S"] for item in Client("{USA}", port).call("Scan", TableName="payments")["Items"])))
-regions = ["{EUROPE}"] if "away" in sys.argv else ["{USA}"] if "stay" in sys.argv else ["{USA}", "{EUROPE}"]
-for number in itertools.count():
-    report(id=number, start=time.time())
-    while not any(put(region, f"k{{number}}") for region in regions):
-        time.sleep(0.02)
-    report(id=number, end=time.time(), ok=True)
-    if "once" in sys.argv:
-        break
-    time.sleep(0.02)
-"""
 WRITE = [sys.executable, "-B", "writer.py"]
 SHORT = ["--tables", "tables.yaml", "--before", "500ms", "--for", "3s", "--after", "3s"]
 

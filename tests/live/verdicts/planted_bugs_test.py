@@ -5,9 +5,10 @@ verdicts/known_losses_test.py, and the same programs must pass that case without
 programs of the target planted_programs: build/test/planted."""
 
 from lib.cluster import EUROPE, REGIONS
-from lib.drill import WRONG, Late, Mismatch, command_line, expect, play_all
-from verdicts import known_losses_test as cases
-from verdicts.two_judges_test import opinion_by_values
+from lib.opinions import opinion_by_values
+from lib.runs import WRONG
+from lib.scripted_run import Late, Mismatch, command_line, expect, play_all
+from lib import known_losses as cases
 
 BUGS = {
     "door-repeats": cases.increment_whose_connection_breaks,
@@ -20,27 +21,27 @@ BUGS = {
 }
 
 
-def with_bug(drill, bug):
-    drill.options = "--plant", bug
+def with_bug(run, bug):
+    run.options = "--plant", bug
     try:
-        BUGS[bug](drill)
+        BUGS[bug](run)
     except Mismatch as mismatch:
-        print(f"{bug} gives: {drill.verdict or mismatch}", flush=True)
+        print(f"{bug} gives: {run.verdict or mismatch}", flush=True)
     else:
         raise AssertionError(f"{BUGS[bug].__name__} passes with the bug")
 
 
-def stale_strong_reads(drill):
+def stale_strong_reads(run):
     """The two opinions of verdicts/two_judges_test.py also agree on a run that is not linearizable."""
-    drill.options = "--plant", "read-unstable"
+    run.options = "--plant", "read-unstable"
     slow = {"at": 0, "do": "disk.slow", "region": EUROPE, "calls": "write", "delay": "40ms"}
-    drill.begin({"for": 2}, {"for": 2, "faults": [slow]}, {"do": "heal-all"}, regions=REGIONS,
-                cluster={"mode": "strong", "durability": "fsync"})
-    values = opinion_by_values(drill, 1, {"kind": "swap-register", "keys": 8,
-                                          "mix": {"write": 0.3, "read_strong": 0.7}})
+    run.begin({"for": 2}, {"for": 2, "faults": [slow]}, {"do": "heal-all"}, regions=REGIONS,
+              cluster={"mode": "strong", "durability": "fsync"})
+    values = opinion_by_values(run, 1, {"kind": "swap-register", "keys": 8,
+                                        "mix": {"write": 0.3, "read_strong": 0.7}})
     if values["order"] == "ok":
         raise Late("no client met a stale read")
-    expect.assertEqual((values["order"], drill.figures["linearizable"], drill.code), ("wrong", False, WRONG))
+    expect.assertEqual((values["order"], run.figures["linearizable"], run.code), ("wrong", False, WRONG))
 
 
 def main():

@@ -10,10 +10,10 @@ import time
 import unittest
 
 from lib import notes
-from lib.cluster import EUROPE, USA, ApiError, Client, Cluster, Unknown, item, main, wait_until
-from verdicts.journal_test import HERE, PASS, Run
+from lib.cluster import EUROPE, PROGRAMS, USA, ApiError, Client, Cluster, Unknown, item, main, wait_until
+from lib.program_run import Run
+from lib.runs import PASS, SLOW
 
-SLOW = 4
 READER = """
 import os, time
 from lib.cluster import USA, Client, item
@@ -41,7 +41,7 @@ class HealthCheck(unittest.TestCase):
 
 class Program(unittest.TestCase):
     def test_figures_agree_with_its_stopwatch(self):
-        ran = Run(self.addCleanup, [f"{HERE}/programs/stopwatch_program.py"],
+        ran = Run(self.addCleanup, [f"{PROGRAMS}/stopwatch_program.py"],
                   expect={"failover": "<5m", "error_rate": {USA: ">0"}, "latency_p99": "<5m", "unknown_rate": 0})
         self.assertEqual(ran.verdict[0], PASS, ran.verdict[1])
         self.assertRegex(ran.verdict[1], r"Failover (between )?\d")

@@ -27,8 +27,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, TIDEMARK
-from lib.drill import json_lines
 from lib.inheritance import TEST_NAME
+from lib.runs import json_lines
 from lib.styles_gates import FAIL, PASS, RESULTS, SERVICE, UNKNOWN, failover_bounds, outage_of, table_file
 from programs.traits_program import HOME, STANDBY, TABLE, Traits
 

@@ -16,8 +16,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
-from lib.drill import PASS, SLOW
 from lib.records import EVACUATE, plain_template
+from lib.runs import PASS, SLOW
 from lib.sandbox import Workplace, guarded
 from lib.stacks import SERVICE, TABLES, Stacks
 

@@ -15,6 +15,7 @@ import xml.etree.ElementTree
 
 from lib.browser import ENTER, MISSING, TAB, Browser
 from lib.cluster import main
+from lib.junit import JUNIT
 
 BUILD = os.environ.get("TIDEMARK_BUILD", "build")
 # Not the million operations of "huge": html_test holds them to their number of points.
@@ -35,17 +36,6 @@ PALE = """
             const a = light(getComputedStyle(e).color), b = light(behind(e));
             return [(Math.max(a, b) + .05) / (Math.min(a, b) + .05), e.outerHTML.slice(0, 120)]; })
         .filter(([ratio]) => ratio < 4.5).map(String);"""
-
-# What Jenkins' xUnit plugin allows (junit-10.xsd): required attributes, optional attributes, children.
-JUNIT = {
-    "testsuites": ("", "name time tests failures errors", "testsuite"),
-    "testsuite": ("name tests failures errors", "time skipped timestamp", "properties testcase system-out"),
-    "properties": ("", "", "property"),
-    "property": ("name value", "", ""),
-    "testcase": ("name", "time classname", "skipped error failure system-out"),
-    "system-out": ("", "", ""),
-    **dict.fromkeys(("skipped", "error", "failure"), ("", "type message", "")),
-}
 
 
 class Outline(html.parser.HTMLParser):

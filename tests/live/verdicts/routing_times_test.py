@@ -15,8 +15,8 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import ROOT, TIDEMARK, USA, main
-from lib.drill import HARNESS, PASS, UNKNOWN
 from lib.records import EVACUATE, plain_template
+from lib.runs import HARNESS, PASS, UNKNOWN
 from lib.stacks import TABLES
 
 SERVICE = shlex.join([sys.executable, "-S", f"{ROOT}/tests/live/programs/mistaken_app.py"])

@@ -15,7 +15,7 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
-from lib.drill import HARNESS, PASS, WRONG, json_lines
+from lib.runs import HARNESS, PASS, WRONG, json_lines
 
 MARK = "5ecret"
 ENV = {"PLAIN": f"{MARK}-of-the-file", "ODD": f'{MARK} "quoted" & é', "KEY": f"first {MARK}\nsecond {MARK}",

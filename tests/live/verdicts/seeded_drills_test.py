@@ -11,7 +11,7 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
-from lib.drill import json_lines
+from lib.runs import json_lines
 
 COUNT = 2000
 STRONG = "      MultiRegionConsistency: STRONG\n      GlobalTableWitnesses: [{Region: us-east-2}]\n"

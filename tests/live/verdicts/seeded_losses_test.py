@@ -15,28 +15,15 @@ import concurrent.futures
 import json
 import os
 import random
-import re
 import subprocess
 import sys
 import tempfile
 
-from lib.cluster import DEADLINE, ROOT, SANITIZED, TIDEMARK
+from lib.cluster import DEADLINE, SANITIZED, TIDEMARK
 from lib.inheritance import TEST_NAME
+from lib.shipped import replaced, shipped
 
 PASS = 0
-
-
-def shipped(name):
-    with open(os.path.join(ROOT, "chaos/scenario/shipped", name + ".yaml"), encoding="utf-8") as file:
-        return file.read()
-
-
-def replaced(text, pattern, by):
-    """A shipped scenario that no longer has what is to be replaced is a failure, not the same run again."""
-    text, count = re.subn(pattern, by, text, flags=re.M)
-    if count != 1:
-        raise AssertionError(f"the scenario has {pattern} {count} times")
-    return text
 
 
 def shortened(text, draw, loss):

@@ -21,8 +21,8 @@ from pathlib import Path
 from lib import notes
 from lib.browser import MISSING, Browser
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main, wait_until
-from lib.drill import HARNESS, PASS, UNKNOWN, WRONG
 from lib.openapi_check import OpenApiCheck
+from lib.runs import HARNESS, PASS, UNKNOWN, WRONG
 
 SLOW = 4
 APP = [sys.executable, "-S", f"{ROOT}/tests/live/programs/mistaken_app.py"]

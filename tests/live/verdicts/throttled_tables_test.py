@@ -6,9 +6,9 @@ import contextlib
 import itertools
 import time
 
-from aws.kms_test import KeyTest
 from lib import notes
 from lib.cluster import EUROPE, USA, ApiError, Unknown, item, main
+from lib.kms import KeyTest
 
 
 class Reports(KeyTest):

@@ -15,8 +15,10 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ClusterTest, Unknown, authorization, item, main
-from lib.drill import Drill, json_lines
 from lib.refusals import expect_refusal
+from lib.runs import json_lines
+from lib.scripted_run import ScriptedRun
+from lib.units import lose_writes_of, named
 
 sys.path.insert(0, os.path.join(ROOT, "chaos", "clients", "python"))
 import tidemark  # noqa: E402
@@ -32,29 +34,11 @@ def put(client, key, headers):
     client.call("PutItem", headers, TableName="orders", Item=item(pk=key))
 
 
-def named(rows):
-    return [(row["key"]["pk"]["S"], row.get("unit"), row.get("trace")) for row in rows]
-
-
 def snippet(language):
     """The lines of the manual that add the header."""
     page = Path(ROOT, "docs/reference/units-of-work.md").read_text()
     text, = re.findall(rf"^```{language}\n(.*?)^```", page, re.M | re.S)
     return text
-
-
-def lose_writes_of(cluster, *command, **options):
-    """Runs a program that writes to `orders` in the USA. Gives its output, and the writes that a wipe then loses."""
-    helper = tidemark.attach(cluster.control)
-    helper.reset()
-    cluster.make_global("orders")
-    helper.isolate(USA)
-    printed = subprocess.run([*command, cluster.endpoint(), USA], stdout=subprocess.PIPE, text=True, check=True,
-                             timeout=DEADLINE, **options).stdout
-    helper.wipe(USA)
-    lost = sorted(named(helper.lost()))
-    helper.reset()
-    return printed, lost
 
 
 class Running(ClusterTest):
@@ -119,7 +103,7 @@ class Running(ClusterTest):
 
 class Run(unittest.TestCase):
     def test_the_journal_and_the_list_of_a_run(self):
-        run = Drill(1)
+        run = ScriptedRun(1)
         self.addCleanup(shutil.rmtree, run.folder)
         with run.cleanup:
             run.begin(workload={"units": "trace"})

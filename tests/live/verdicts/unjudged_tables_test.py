@@ -8,7 +8,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import EUROPE, USA, main
-from verdicts.journal_test import PASS, UNKNOWN, Run
+from lib.program_run import Run
+from lib.runs import PASS, UNKNOWN
 
 START = """
 import contextlib, os, subprocess

@@ -8,7 +8,6 @@ a phase. If that was too late, the run is played again with longer phases. No ot
 import argparse
 import collections
 import contextlib
-import gzip
 import json
 import os
 import re
@@ -26,8 +25,8 @@ from pathlib import Path
 from lib import notes
 from lib.cluster import DEADLINE, REGIONS, Client, Cluster, wait_until
 from lib.inheritance import TEST_NAME
+from lib.runs import HARNESS, json_lines
 
-PASS, WRONG, HARNESS, UNKNOWN, SLOW = range(5)
 PROGRAM = 'echo "$TIDEMARK_ENDPOINT $TIDEMARK_CONTROL" >endpoints; read line <end'
 SLOWEST = 16
 DISK, OVERWRITTEN = "lost_with_disk", "overwritten"
@@ -55,16 +54,11 @@ def power_cut(region):
     return {**wipe(region), "do": "process.kill", "lose_unsynced": True}
 
 
-def json_lines(path):
-    with (gzip.open if path.suffix == ".gz" else open)(path, "rb") as file:
-        return [json.loads(line) for line in file]
-
-
-class Drill(Cluster):
+class ScriptedRun(Cluster):
     """A Cluster whose clients use the front door. After finish() it has the run's results."""
 
     def __init__(self, slowness):
-        super().__init__(data=tempfile.mkdtemp(prefix="tidemark-drill-"))
+        super().__init__(data=tempfile.mkdtemp(prefix="tidemark-scripted-"))
         self.folder, self.slowness = Path(self.data), slowness
         self.out = self.folder / "out"
         self.done_ns = []  # when the test had done the work of each phase
@@ -80,16 +74,16 @@ class Drill(Cluster):
         self.regions = tuple(regions)
         phases = [{"name": f"step-{i}", "for": "10m", **self._scaled(phase)} for i, phase in enumerate(phases or [{}])]
         self.scenario = {
-            "name": "drill", "phases": phases, "workload": {"exec": PROGRAM, **(workload or {})}, **more,
+            "name": "scripted", "phases": phases, "workload": {"exec": PROGRAM, **(workload or {})}, **more,
             "cluster": {"durability": "os", "regions": regions, "links": {"default": {"rtt": f"{rtt_ms}ms"}},
                         **(cluster or {})}}
-        (self.folder / "drill.yaml").write_text(json.dumps(self.scenario))
+        (self.folder / "run.yaml").write_text(json.dumps(self.scenario))
         os.mkfifo(self.folder / "end")
         self.end = self.cleanup.enter_context(open(self.folder / "end", "r+b", buffering=0))
         endpoints = self.folder / "endpoints"
         endpoints.touch()
         with open(self.folder / "printed", "w") as printed:
-            self.process = self.spawn(self._chaos("run", "drill.yaml", "--out", "out"), stdout=printed, stderr=printed)
+            self.process = self.spawn(self._chaos("run", "run.yaml", "--out", "out"), stdout=printed, stderr=printed)
         wait_until("the program has started", lambda: endpoints.read_text() or self.process.poll() is not None)
         assert endpoints.read_text(), self.printed()
         self.front, self.control_port = (int(url.rpartition(":")[2]) for url in endpoints.read_text().split())
@@ -100,7 +94,7 @@ class Drill(Cluster):
         return [self.program, "chaos", *words, *self.options]
 
     def spawn(self, words, stdout=subprocess.PIPE, **options):
-        """A process that ends with the drill at the latest."""
+        """A process that ends with the run at the latest."""
         process = self.cleanup.enter_context(
             subprocess.Popen(words, cwd=self.folder, text=True, stdin=subprocess.PIPE, stdout=stdout, **options))
         self.cleanup.callback(process.kill)
@@ -204,11 +198,11 @@ class Drill(Cluster):
         self.figures, self.verdict = self.report["figures"], self.report["verdict"]
         self.began_ns = self.events("run")[0]["began_ns"]
         expect.assertNotEqual(self.code, HARNESS, self.verdict)
-        expect.assertIn(f"\ndrill: {self.verdict.partition(':')[0]}: ", self.printed())
+        expect.assertIn(f"\nscripted: {self.verdict.partition(':')[0]}: ", self.printed())
         again = subprocess.run(self._chaos("recheck", "out", "--out", "again"), cwd=self.folder, text=True,
                                capture_output=True, timeout=DEADLINE, check=False)
         expect.assertEqual((again.returncode, again.stderr), (self.code, ""))
-        expect.assertIn(" ".join(f"drill: {self.verdict}".split()), " ".join(again.stdout.split()))
+        expect.assertIn(" ".join(f"scripted: {self.verdict}".split()), " ".join(again.stdout.split()))
         expect.assertEqual(self._results(self.folder / "again"), (self.lost, self.report))
 
     @staticmethod
@@ -222,25 +216,25 @@ class Drill(Cluster):
 
 
 def play(recent, script, *arguments):
-    """The result of script(drill, *arguments). The files of a run that fails are kept.
+    """The result of script(run, *arguments). The files of a run that fails are kept.
 
     `recent` holds the slowness of the last runs. A run begins with their least, so a busy machine wastes few."""
     slowness = min(recent, default=1)
     while True:
-        drill = Drill(slowness)
+        run = ScriptedRun(slowness)
         try:
-            with drill.cleanup:
-                result = script(drill, *arguments)
-            shutil.rmtree(drill.folder)
-            recent.append(max(1, slowness // 2) if drill.had_time_to_spare else slowness)
+            with run.cleanup:
+                result = script(run, *arguments)
+            shutil.rmtree(run.folder)
+            recent.append(max(1, slowness // 2) if run.had_time_to_spare else slowness)
             return result
         except Exception as error:
             # A fault that came before the test was ready explains any error.
-            if slowness == SLOWEST or not (isinstance(error, Late) or drill.is_late()):
-                error.add_note(f"The run's files are in {drill.folder}")
+            if slowness == SLOWEST or not (isinstance(error, Late) or run.is_late()):
+                error.add_note(f"The run's files are in {run.folder}")
                 raise
             print(f"{script.__name__}{list(arguments) or ''}: played again at half the speed: {error}", flush=True)
-        shutil.rmtree(drill.folder, ignore_errors=True)
+        shutil.rmtree(run.folder, ignore_errors=True)
         slowness *= 2
 
 

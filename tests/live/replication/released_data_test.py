@@ -267,6 +267,12 @@ class Format4(Format3):
     folder = "store-4"
 
 
+class Release080(Format4):
+    folder = "store-0.8.0"
+    test_killed_while_opening_data_of_a_stopped_release = None  # Format4 kills the start in this format
+    test_killed_while_opening_data_of_a_killed_release = None
+
+
 class Format3Copies(unittest.TestCase):
     """Regions of three copies, and the AWS services around their table."""
 
@@ -345,6 +351,10 @@ class Format4Copies(Format3Copies):
     folder = "store-4"
 
 
+class Release080Copies(Format3Copies):
+    folder = "store-0.8.0"
+
+
 def program_at(moment, folder):
     """Returns a copy of `tidemark` whose Regions start with their clocks at that moment.
 
@@ -358,9 +368,11 @@ def program_at(moment, folder):
 
 
 class Format4Accounts(unittest.TestCase):
+    folder = "store-4"
+
     def test_writes_that_a_policy_held_back_arrive_once_it_allows_them(self):
         place = self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-live-"))
-        data = Stored("store-4", "accounts", place)
+        data = Stored(self.folder, "accounts", place)
         stored = data.answers
         cluster = Cluster(stored["regions"], data=place, options=stored["args"])
         programs = self.enterContext(tempfile.TemporaryDirectory(dir=os.path.dirname(TIDEMARK)))
@@ -372,6 +384,10 @@ class Format4Accounts(unittest.TestCase):
                              stored["keys"])
             clients[1].call("PutResourcePolicy", ResourceArn=stored["arns"][1], Policy=stored["policy"])
             self.assertCountEqual([item["pk"]["S"] for item in cluster.wait_converged("music")], stored["keys"][0])
+
+
+class Release080Accounts(Format4Accounts):
+    folder = "store-0.8.0"
 
 
 if __name__ == "__main__":

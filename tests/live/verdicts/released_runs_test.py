@@ -90,6 +90,11 @@ class Release060(Release030):
     lost_by_kill = 18
 
 
+class Release080(Release030):
+    folder = "runs-0.8.0"
+    lost_by_kill = 18
+
+
 class Drills(unittest.TestCase):
     def judge(self, name, release="0.6.0", unrecorded=(), code=PASS):
         """Returns the saved rows, once `compare` and a recheck of each run have given their figures. The `unrecorded`
@@ -145,6 +150,12 @@ class Drills(unittest.TestCase):
     def test_a_service_whose_scenarios_have_the_values_of_env_and_headers(self):
         rows = self.judge("service", "0.7.0")
         self.assertEqual([(row["exit_code"], row["figures"]["missing"]) for row in rows], [(PASS, 0), (PASS, 6)])
+
+    def test_requests_journeys_and_functions(self):
+        for name, missing in ("service", [0, 4]), ("journeys", [1]), ("functions", [6]):
+            rows = self.judge(name, "0.8.0")
+            self.assertEqual([(row["exit_code"], row["figures"]["missing"]) for row in rows],
+                             [(PASS, count) for count in missing])
 
 
 if __name__ == "__main__":

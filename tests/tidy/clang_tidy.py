@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
 """Runs clang-tidy on the files that it has not passed on this machine yet: clang_tidy.py BUILD FILE...
+For a header, it reads one of the files that include it.
 
 A pass is remembered by a hash of all that decides it: clang-tidy itself, its rules, the file's compile commands, and
 the content of each file that it includes. clang-scan-deps finds those anew in each run. No failure is remembered."""
@@ -66,6 +67,17 @@ def find_passes(tool: Path, commands: Path, includes: dict[str, list[list[str]]]
     return passes
 
 
+def choose_sources(names: list[str], includes: dict[str, list[list[str]]]) -> list[str]:
+    """Replaces each header by a file that includes it, unless one is chosen already."""
+    read_by = {file: {os.path.normpath(path) for paths in lists for path in paths} for file, lists in includes.items()}
+    chosen = sorted({name for name in names if not name.endswith(".h")})
+    for header in sorted(set(names) - set(chosen)):
+        readers = [file for file in sorted(read_by) if header in read_by[file]]
+        if not set(readers) & set(chosen):
+            chosen += readers[:1]
+    return chosen
+
+
 def lint(tool: Path, folder: str, files: list[str]) -> bool:
     done = subprocess.run([tool, "--quiet", "-p", folder, *files], text=True, capture_output=True, check=False)
     if done.returncode != 0:
@@ -81,7 +93,7 @@ def main(build: str, *names: str) -> int:
         commands.write_text(json.dumps(read_commands(Path(build))))
         includes = find_includes(tool, commands)
         passes = find_passes(tool, commands, includes)
-        files = [os.path.abspath(name) for name in names]
+        files = choose_sources([os.path.abspath(name) for name in names], includes)
         new = [file for file in files if file not in passes or not passes[file].exists()]
         groups = [new[at:at + FILES_AT_ONCE] for at in range(0, len(new), FILES_AT_ONCE)]
         results = pool.map(functools.partial(lint, tool, folder), groups)

@@ -90,10 +90,10 @@ class Clang(Gcc):
 
 @unittest.skipUnless(shutil.which("clang-tidy-22"), "clang-tidy-22 is not installed")
 class ClangTidy(Case):
-    def lint(self, *change):
+    def lint(self, *change, files=("small.c",)):
         """Returns whether it passed, and how many files clang-tidy has read."""
         self.make_clone(*change)
-        done = self.call(f"{ROOT}/tests/tidy/clang_tidy.py", "build", "small.c")
+        done = self.call(f"{ROOT}/tests/tidy/clang_tidy.py", "build", *files)
         return done.returncode == 0, int(re.search(r"\d+", done.stdout.splitlines()[-1])[0])
 
     def test_a_new_clone_hits_and_each_mistake_fails_each_time(self):
@@ -101,6 +101,10 @@ class ClangTidy(Case):
         rule = ".clang-tidy", "misc-redundant-expression", "readability-braces-around-statements"
         for change in *MISTAKES, rule, rule:
             self.assertEqual(self.lint(*change), (False, 1), change)
+
+    def test_a_header_is_read_once_through_a_file_that_includes_it(self):
+        for files in ["inner.h"], ["inner.h", "own.h", "small.c"]:
+            self.assertEqual(self.lint("inner.h", "1", "2", files=files), (False, 1), files)
 
 
 class Tools(Case):

@@ -22,9 +22,10 @@ from lib.cluster import BUILD, DEADLINE, ROOT, main, wait_until
 from lib.processes import is_running
 
 COPIED = ("check", ".ci/run", ".ci/progress.sh", ".ci/cache.sh", "tests/count_results.py", "tests/timings.py",
-          "tests/live/lib/inheritance.py")
+          "tests/live/lib/inheritance.py", "tests/live/lib/share.py", "tests/tidy/c_files.sh")
 STUBS = "for name in require_{linux,node} install_{missing,toolchain}; do eval \"$name() { :; }\"; done\n"
-PRESETS = {"version": 6, "configurePresets": [{"name": "test", "generator": "Ninja", "binaryDir": "build/test"}]}
+PRESETS = {"version": 6, "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": f"build/{name}"}
+                                              for name in ("test", "release")]}
 PROJECT = """
 cmake_minimum_required(VERSION 4.4)
 project(small NONE)
@@ -143,6 +144,45 @@ class SmallProject(unittest.TestCase):
         self.assertIn("a mistake", self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped"))
         self.assertEqual(self.ran(), [])
 
+    def test_no_test_runs_beside_a_build(self):
+        slow = f"add_custom_target(slow ALL COMMAND sleep 1 COMMAND touch {self.root}/built)"
+        self.write({"CMakeLists.txt": PROJECT + slow})
+        self.scripts(one="test -f built")
+        self.ends(self.start("unit", "release"), 0, "2 passed, 0 failed, 0 skipped")
+
+    def test_three_shares_cover_the_shared_tests_and_each_has_a_third_and_all_others(self):
+        shared = {f"./explore_{letter}" for letter in "abcd"}
+        self.write({"CMakeLists.txt": PROJECT + "".join(f"script({name} release)\n" for name in [*shared, "other"]),
+                    "tests/timings/release.txt": ""})
+        self.scripts(**dict.fromkeys([*shared, "other"], ""), **{".ci/sdks.sh": ""})
+        shares = []
+        for commit, count in ("a0", 4), ("a1", 4), ("a2", 4), ("", 6):  # the install counts too
+            process = self.start("live", before=("env", f"TIDEMARK_SHARE={commit}"))
+            self.ends(process, 0, f"{count} passed, 0 failed, 0 skipped")
+            shares.append(set(self.ran()) - {".ci/sdks.sh"})
+        self.assertEqual(set.union(*shares[:3]), shared | {"other"})
+        self.assertIn("other", set.intersection(*shares))
+
+    def commit(self, files):
+        self.write(files)
+        for words in "init -q", "add -A", "-c user.name=a -c user.email=a@b.example commit -qm next":
+            subprocess.run(["git", *words.split()], cwd=self.root, check=True)
+
+    def test_clang_tidy_gets_each_file_that_has_changed_since_the_release(self):
+        def chosen(commit):
+            return set(subprocess.check_output([self.root / "tests/tidy/c_files.sh"], cwd=self.root, text=True,
+                                               env={**os.environ, "TIDEMARK_SHARE": commit}).split())
+        old = {"code/first/a.c", "code/second/b.c", "c.c"}
+        self.commit({"CMakeLists.txt": "project(tidemark VERSION 1)", ".clang-tidy": "", "c.c": ""})
+        self.assertEqual(chosen("0"), old)
+        self.commit({"CMakeLists.txt": "project(tidemark VERSION 2)", "code/first/a.h": "changed"})
+        self.commit({"code/first/a.c": "changed"})
+        self.write({"new.c": ""})
+        shares, changed = [chosen(commit) for commit in "012"], {"code/first/a.c", "code/first/a.h", "new.c"}
+        self.assertEqual((set.intersection(*shares), set.union(*shares), chosen("")), (changed, *[old | changed] * 2))
+        self.write({".clang-tidy": "changed"})
+        self.assertEqual(chosen("0"), old | {"new.c"})
+
     def test_a_stage_or_a_path_chooses_its_tests(self):
         for argument, names in (("features", ["feature"]), ("code/first/a.c", ["one"]), ("code/first/a.h", ["one"]),
                                 ("code/second/only.h", ["two"]), ("code/", ["one", "two"])):
@@ -158,10 +198,12 @@ class SmallProject(unittest.TestCase):
             self.assertEqual((process.returncode, self.ran()), (2, []))
 
     def test_ci_runs_both_checks_and_fails_with_either(self):
+        self.commit({})
+        share = subprocess.check_output(["git", "rev-parse", "HEAD"], cwd=self.root, text=True)
         for failing, status in ("x", 0), ("", 1), ("deep", 1):
-            self.write({"check": f'#!/bin/sh\necho "check $1"; [ "$1" != "{failing}" ]'})
+            self.write({"check": f'#!/bin/sh\necho "check $1 $TIDEMARK_SHARE"; [ "$1" != "{failing}" ]'})
             done = subprocess.run([self.root / ".ci/run"], text=True, stdout=subprocess.PIPE, check=False)
-            self.assertEqual((done.returncode, done.stdout), (status, "check \ncheck deep\n"))
+            self.assertEqual((done.returncode, done.stdout), (status, f"check  {share}check deep {share}"))
 
     def test_a_warning_is_shown_and_is_an_error_only_in_ci(self):
         self.write({"build.sh": "echo 'a.c:1: warning: unused'; grep -q 'TIDEMARK_WERROR.*=OFF' CMakeCache.txt"})
@@ -210,7 +252,8 @@ class ThisTree(unittest.TestCase):
         self.assertEqual({job["needs"] for job in jobs.values()}, {"check"})
 
     def test_every_test_has_a_label_that_a_stage_runs(self):
-        chosen = "|".join(re.findall(r"run_ctest \w+ [\w-]+ -L '(.*?)'", Path(ROOT, "check").read_text()))
+        script = Path(ROOT, "check").read_text()
+        chosen = "|".join(re.findall(r"run_(?:ctest|share \S+ \S+) \w+ [\w-]+ -L '(.*?)'", script))
         with tempfile.TemporaryDirectory() as folder:  # ctest rewrites the log of the folder that it is given
             Path(folder, "CTestTestfile.cmake").write_text(f'subdirs("{os.path.abspath(BUILD)}")')
             listed = lambda *options: [test["name"] for test in json.loads(subprocess.check_output(

@@ -29,7 +29,7 @@ import tempfile
 import traceback
 import uuid
 
-from lib import notes
+from lib import notes, share
 from lib.cluster import BUILD, DEADLINE, REGIONS, ApiError, Client, Cluster, authorization, item, wait_until
 from lib.inheritance import TEST_NAME
 from lib.write_record import COUNTS, KEYS, NEVER_COUNTS, UNREADABLE, TableRecord, Write
@@ -494,9 +494,10 @@ def main():
     options = parser.parse_args()
     first, count = (1, 6) if options.seed is None else (options.seed, 1)
     seeds = itertools.count(first + first % 2, 2) if options.plain else itertools.count(first)
+    chosen = list(itertools.islice(seeds, options.seeds or count))
+    chosen = share.seeds(chosen) if options.seeds else chosen
     with concurrent.futures.ThreadPoolExecutor(options.at_once) as pool:
-        results = list(pool.map(lambda seed: play_seed(seed, options.verbose, options.lag),
-                                itertools.islice(seeds, options.seeds or count)))
+        results = list(pool.map(lambda seed: play_seed(seed, options.verbose, options.lag), chosen))
     plain = [trial for trial, _ in results if trial.plain]
     summarize("plain", plain)
     summarize("other", [trial for trial, _ in results if not trial.plain])

@@ -237,8 +237,12 @@ rule_tests_registered() { # CMake finds tests by their names: others would never
             echo "tests/fuzz/$target.c: has no corpus in tests/fuzz/corpus/$target"
     done
     grep -lE '^ +def test_' tests/live/*.py tests/live/*/*.py 2>/dev/null |
-        grep -vE '^tests/live/[a-z]+/[a-z0-9_]+_test\.py$|/grpc_client\.py$' |
+        grep -vE '^tests/live/([a-z]+/[a-z0-9_]+_test\.py$|lib/)|/grpc_client\.py$' |
         sed 's|$|: a live test is <subject>/*_test.py|'
+}
+
+rule_test_imports() { # what tests share lies in tests/live/lib
+    files py | xargs grep -nE '^ *(from|import) [a-z_., ]*[a-z0-9]_test\b' | sed 's|$|  (move it to tests/live/lib)|'
 }
 
 rule_opening() { # a file, or its header, opens with the idea
@@ -281,7 +285,7 @@ rule_version() { # all packages have the same version
 }
 
 rules=(arrows folders third_party symbols upward globals function_length line_length
-    banned_calls promises spdx typedefs machine tests_registered opening links scripts version)
+    banned_calls promises spdx typedefs machine tests_registered test_imports opening links scripts version)
 
 # ---- the self-test: for each rule, a line that breaks it
 
@@ -316,6 +320,7 @@ plant() { # plant RULE, in the scratch copy that is the working directory
     typedefs) echo 'typedef struct loop loop_t;' >>net/loop.h ;;
     machine) echo '/* see /ro''ot/notes */' >>net/loop.h ;;
     tests_registered) echo >tests/unit/forgotten.c ;;
+    test_imports) echo 'from aws import kms_test' >>tests/live/aws/dax_test.py ;;
     opening) echo '/* SPDX-License-Identifier: Apache-2.0 */' >net/silent.c ;;
     links) echo '[the plan](no-such-page.md)' >>README.md ;;
     scripts) echo 'if then' >>up ;;

@@ -127,7 +127,7 @@ class StaticImage(Case):
             f"FROM scratch\nCOPY server /app/\n{example(GUIDE, 'ENV PATH')}COPY --from=tidemark /opt/tidemark /moved\n")
         docker.must("docker build -t static .", project)
 
-    def drill(self, options, service="[/app/server]", program="tidemark"):
+    def run_project(self, options, service="[/app/server]", program="tidemark"):
         self.project = make_project(self.enterContext)
         (self.project / "tidemark.yaml").write_text(
             f"tables: tables.yaml\nsandbox: true\nservice: {{exec: {service}, health: /health, preset: quick}}\n"
@@ -137,17 +137,17 @@ class StaticImage(Case):
 
     def test_a_drill_passes_with_lists_for_commands(self):
         for options, program in (UNCONFINED, "tidemark"), (f"--cap-add SYS_ADMIN {UNCONFINED}", "/moved/bin/tidemark"):
-            done = self.drill(options, program=program)
+            done = self.run_project(options, program=program)
             self.assertEqual(done.returncode, 0, done.stdout)
             row, = summary_of(*self.project.glob("runs/drill/2*"))["rows"]
             self.assertEqual((row["cells"]["check"], row["figures"]["failed_over"]), ("passed", True))
             self.assert_owned(self.project / "runs")
 
     def test_the_default_profile_and_a_missing_shell_are_named(self):
-        done = self.drill("")
+        done = self.run_project("")
         self.assertEqual(done.returncode, 2)
         self.assertIn("seccomp=unconfined", done.stdout)
-        done = self.drill(UNCONFINED, service="/app/server")
+        done = self.run_project(UNCONFINED, service="/app/server")
         self.assertEqual(done.returncode, 2)
         self.assertRegex(" ".join(done.stdout.split()), "/bin/sh.* list ")
 

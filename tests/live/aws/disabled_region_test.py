@@ -5,7 +5,7 @@
 import json
 import time
 
-from lib import drill, notes
+from lib import notes, scripted_run
 from lib.aws_call import tidemark
 from lib.cluster import EUROPE, JAPAN, USA, ApiError, Cluster, ClusterTest, Unknown, main, wait_until
 
@@ -169,7 +169,7 @@ class DisabledRegion(ClusterTest):
             self.assertGreater(run.figures["takeover"], 0.3)
             self.assertNotIn("kms", run.printed().lower())
         for meets_it in False, True:
-            drill.play([], script, meets_it)
+            scripted_run.play([], script, meets_it)
 
     def test_a_run_counts_the_backlog_of_a_replica_that_has_left(self):
         def script(run):
@@ -188,7 +188,7 @@ class DisabledRegion(ClusterTest):
             self.assertEqual([(row["table"], row["why"]) for row in run.lost], [(self.table, "replica_removed")])
             run.expect_figures(missing=1)
             self.assertNotIn("kms", run.printed().lower())
-        drill.play([], script)
+        scripted_run.play([], script)
 
 
 if __name__ == "__main__":

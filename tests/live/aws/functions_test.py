@@ -199,9 +199,7 @@ class MoreApplications(Application):
         for old, new, is_told in ("TRIM_HORIZON", window, False), ('{"region"', '{"regoin"', True):
             folder = self.copy(EXAMPLE)
             (folder / "template.yaml").write_text((EXAMPLE / "template.yaml").read_text().replace(old, new))
-            self.drill(folder)
-            row, = json.loads((folder / "out/outages.json").read_text())["rows"]
-            self.assertEqual("functions_untested" in row["not_tested"], is_told)
+            self.assertEqual("functions_untested" in self.play(folder).row["not_tested"], is_told)
 
     def test_a_stream_function_needs_a_filter_and_both_regions(self):
         unfiltered = (EXAMPLE / "template.yaml").read_text().partition("            FilterCriteria:")[0]
@@ -209,11 +207,11 @@ class MoreApplications(Application):
         for template, outage, figure in (unfiltered, "crash", "handled_twice"), (in_one, "destroyed", "never_handled"):
             folder = self.copy(EXAMPLE)
             (folder / "template.yaml").write_text(template)
-            failed = self.drill(folder, WRONG, outage=outage)
-            self.assertEqual(set(failed), {"triggers"})
-            figures = json.loads((folder / f"out/{outage}/figures.json").read_text())["figures"]
+            drill = self.play(folder, WRONG, outage=outage)
+            failed = {name for name, check in drill.row["checks"].items() if check["result"] == "failed"}
+            figures, findings = drill.report()["figures"], drill.table["findings"]
+            self.assertEqual(failed, {"triggers"})
             self.assertGreater(figures[figure], 0)
-            findings = json.loads((folder / "out/outages.json").read_text())["findings"]
             self.assertEqual("SendReceipt:twice" in findings[0]["accept"], figure == "handled_twice")
             if figure == "handled_twice":  # the finding counts the stranded changes too, as the figure does
                 self.assertEqual(int(re.search(r"\d+", findings[0]["reason"])[0]), figures[figure])

@@ -5,10 +5,15 @@
 import gzip
 import json
 import sys
+import tempfile
+import unittest
+from pathlib import Path
 
-from aws.triggers_test import TABLE
 from lib.cluster import EUROPE, USA, main
-from verdicts import outages_test
+from lib.drill import Drill
+from lib.runs import PASS
+from lib.triggers import TABLE
+from lib.writer import WRITER
 
 TRIGGER = """
   Mail:
@@ -19,21 +24,22 @@ TRIGGER = """
       StartingPosition: LATEST
       FilterCriteria: {Filters: [{Pattern: !Sub '{"dynamodb": {"NewImage": {"by": {"S": ["${AWS::Region}"]}}}}'}]}
 """
-WRITER = outages_test.WRITER.replace('Client(region, port, timeout=1).put("payments", id=key)',
-                                     'for _ in "12": Client(region, port, timeout=1).put("orders", pk=key, by=region)')
+PROGRAM = WRITER.replace('Client(region, port, timeout=1).put("payments", id=key)',
+                         'for _ in "12": Client(region, port, timeout=1).put("orders", pk=key, by=region)')
 
 
-class Destroyed(outages_test.Case):
+class Destroyed(unittest.TestCase):
     def test_the_triggers_come_back_with_the_tables(self):
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-triggers-")))
         cluster = {"tables": "template.yaml", "functions": ["mail=none"]}
-        for name, text in {"template.yaml": TABLE + TRIGGER, "writer.py": WRITER,
+        for name, text in {"template.yaml": TABLE + TRIGGER, "writer.py": PROGRAM,
                            "cluster.yaml": json.dumps(cluster)}.items():
-            (self.folder / name).write_text(text)
-        self.tidemark(0, "drill", "--cluster", "cluster.yaml", "--parameters", f"AWS::Region={USA},{EUROPE}",
-                      "--outages", "destroyed", "--before", "1s", "--for", "2s", "--after", "3s", "--out", "out",
-                      "--", sys.executable, "-B", "writer.py", "report")
-        run = self.folder / "out/destroyed"
-        self.tidemark(0, "chaos", "recheck", run, "--out", "again")
+            (folder / name).write_text(text)
+        drill = Drill(folder, "--cluster", "cluster.yaml", "--parameters", f"AWS::Region={USA},{EUROPE}",
+                      "--outages", "destroyed", "--before", "1s", "--for", "2s", "--after", "3s",
+                      "--", sys.executable, "-B", "writer.py", "report").finish(PASS)
+        run = drill.run()
+        drill.recheck()
         events = [json.loads(line) for line in (run / "events.ndjson").read_text().splitlines()]
         back_ns = max(event["to_ns"] for event in events if event["type"] == "fault")
         later = [event.get("handlers") for event in events

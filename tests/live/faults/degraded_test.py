@@ -15,7 +15,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lib import drill
+from lib import scripted_run
 from lib.cluster import (DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Client, ClusterTest, Unknown, authorization,
                          item, main, wait_until)
 
@@ -270,7 +270,7 @@ class Scenarios(unittest.TestCase):
             self.assertLess(run.figures["takeover"], waited)
         for verb, keys in *(FAULTS[name] for name in (*CARRIED_OUT, "html")), ("dns.fail", {}):
             with self.subTest(verb, **keys):
-                drill.play([], fail_over, verb, keys)
+                scripted_run.play([], fail_over, verb, keys)
 
     def test_a_failed_condition_confirms_only_its_own_write(self):
         def fail_over(run, retried_value):
@@ -287,7 +287,7 @@ class Scenarios(unittest.TestCase):
             run.client(USA).put("orders", pk="c")
             run.finish()
             return run.figures["failed_over"]
-        self.assertEqual([drill.play([], fail_over, value) for value in (1, 2)], [True, None])
+        self.assertEqual([scripted_run.play([], fail_over, value) for value in (1, 2)], [True, None])
 
     def test_a_built_in_workload_meets_each_fault_and_the_simulator_refuses(self):
         def play(name, mode):

@@ -16,13 +16,14 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, ApiError, Client, Unknown, main, wait_until
+from lib.drill import Drill
 from lib.runs import HARNESS, PASS
 from lib.sandbox import require_namespaces
 from lib.stacks import TABLES
 
 OWNER = 1234
 UP = TIDEMARK, "up", "--regions", USA, "--port", "0", "--control", "127.0.0.1:0"
-DRILL = TIDEMARK, "drill", "--tables", TABLES, "--before", "500ms", "--for", "1s", "--after", "1s", "--quiet"
+SHORT = "--tables", TABLES, "--before", "500ms", "--for", "1s", "--after", "1s", "--quiet"
 WORKER = sys.executable, "-S", f"{ROOT}/tests/live/programs/mistaken_app.py", "only-orders"
 
 
@@ -67,7 +68,7 @@ class Root(Case):
             "exec": WORKER, "outages": "isolated", "setup": ["touch", "set up"],
             "check": ["sh", "-c", "cd runs/drill/2*/isolated; ln $0/hard .; ln -s $0/soft .; ln -s $0 folder",
                       str(own)]}}))
-        self.finish(self.start(*DRILL), PASS)
+        Drill(self.folder, *SHORT, out=None).finish(PASS)
         self.assertTrue((self.folder / "set up").exists())
         owners = {path.name: path.lstat().st_uid for path in (self.folder / "runs", *self.folder.glob("runs/**/*"))}
         self.assertEqual((owners["runs"], owners["report.html"], owners["folder"]), (OWNER,) * 3)
@@ -93,12 +94,12 @@ class ProcessOne(Case):
 class WriterOutside(Case):
     def test_its_writes_end_the_run(self):
         address = self.folder / "address"
-        drill = self.start(*DRILL, "--outages", "crash", "--out", "out", "--", "sh", "-c",
-                           "echo $TIDEMARK_ENDPOINT >new; mv new address; exec sleep 600")
+        drill = self.enterContext(Drill(self.folder, *SHORT, "--outages", "crash", "--", "sh", "-c",
+                                        "echo $TIDEMARK_ENDPOINT >new; mv new address; exec sleep 600"))
         port = int(wait_until("the program has started", lambda: address.exists() and address.read_text())
                    .rpartition(":")[2])
         deadline = time.monotonic() + DEADLINE
-        while drill.poll() is None and time.monotonic() < deadline:
+        while not drill.has_ended() and time.monotonic() < deadline:
             for region in USA, EUROPE:
                 try:
                     Client(region, port, timeout=1).put("orders", id=str(time.monotonic()))
@@ -106,13 +107,12 @@ class WriterOutside(Case):
                 except (ApiError, Unknown, OSError):
                     pass
             time.sleep(0.05)
-        self.assertIsNotNone(drill.poll())
-        self.finish(drill, HARNESS)
-        self.assertIn("containers.md", notes.one(notes.of_run(self.folder / "out/crash"), "run_failed")["why"])
+        self.assertTrue(drill.has_ended())
+        self.assertIn("containers.md", notes.one(drill.finish(HARNESS).report(), "run_failed")["why"])
 
     def test_the_writes_of_the_check_do_not(self):
         check = f"TIDEMARK_OPERATIONS=/dev/null timeout 5 {shlex.join(WORKER)}; test $? = 124"
-        self.finish(self.start(*DRILL, "--outages", "isolated", "--check", check, "--", *WORKER), PASS)
+        Drill(self.folder, *SHORT, "--outages", "isolated", "--check", check, "--", *WORKER).finish(PASS)
 
 
 if __name__ == "__main__":

@@ -14,6 +14,8 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import BUILD, DEADLINE, EUROPE, ROOT, TIDEMARK, USA, authorization, main
+from lib.drill import Drill
+from lib.runs import PASS
 
 WITNESS = "us-west-2"
 CLUSTER = """regions: [us-east-1, eu-west-1]
@@ -55,8 +57,7 @@ while True:
         break
     time.sleep(0.02)
 """
-DRILL = ("drill", "--lose", EUROPE, "--before", "100ms", "--for", "3s", "--after", "500ms", "--strays", "1000",
-         "--instant")
+SHORT = "--lose", EUROPE, "--before", "100ms", "--for", "3s", "--after", "500ms", "--strays", "1000", "--instant"
 
 NODE = """const assert = require('assert'), { execFileSync } = require('child_process');
 const { start } = require(process.argv[1]);
@@ -143,9 +144,10 @@ class Runs(Project):
     def assert_kept(self, homes):
         self.assertEqual([homes["rules"], homes["mode"], homes["settle_ms"]], [RULES, "reject", 0])
 
-    def run_and_recheck(self, run, *words):
+    def run_and_recheck(self, run, play):
+        """`play` runs Tidemark, and returns something with its standard error."""
         self.write("infra/cluster.yaml", CLUSTER + "data: precious\nport: 1\nstore: postgresql://127.0.0.1:1/db\n")
-        self.assertIn("left out: port, data, store (", self.call(TIDEMARK, *words).stderr)
+        self.assertIn("left out: port, data, store (", play().stderr)
         self.assert_described()
         self.assertEqual(list(self.folder.rglob("precious")), [])
         shutil.rmtree(self.folder / "infra")
@@ -165,11 +167,12 @@ class Runs(Project):
         self.assert_described()
 
     def test_drill(self):
-        self.run_and_recheck("out/crash", *DRILL, "--cluster", "infra/cluster.yaml", "--out", "out", "--", *PROGRAM,
-                             "forever")
+        self.run_and_recheck("out/crash", lambda: Drill(self.folder, *SHORT, "--cluster", "infra/cluster.yaml", "--",
+                                                        *PROGRAM, "forever").finish(PASS))
 
     def test_scenario(self):
-        self.run_and_recheck("out", "chaos", "run", self.scenario(more="expect: {strays: 0}"), "--out", "out")
+        scenario = self.scenario(more="expect: {strays: 0}")
+        self.run_and_recheck("out", lambda: self.call(TIDEMARK, "chaos", "run", scenario, "--out", "out"))
 
     def test_explore(self):
         self.call(TIDEMARK, "explore", "--config", "infra/cluster.yaml", "--faults", "refused", "--", *PROGRAM)
@@ -208,7 +211,7 @@ class Reading(Project):
         return self.call(TIDEMARK, "chaos", "check", self.scenario(*parts, **more), code=code).stderr
 
     def test_a_path_is_relative_to_the_file_whatever_the_working_directory_has(self):
-        words = TIDEMARK, *DRILL, "--cluster", "infra/cluster.yaml", "--print", "--", "true"
+        words = TIDEMARK, "drill", *SHORT, "--cluster", "infra/cluster.yaml", "--print", "--", "true"
         shutil.copy(self.folder / "infra/tables.json", self.folder)
         self.assertEqual(json.loads(self.call(*words).stdout)["cluster"]["tables"], ["infra/tables.json"])
         (self.folder / "infra/tables.json").unlink()

@@ -15,9 +15,11 @@ from pathlib import Path
 
 from lib import stacks
 from lib.cluster import BUILD, DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK, USA, main, wait_until
+from lib.drill import Drill
 from lib.network import enter_network
 from lib.planted_keys import FILES, MARK, assert_made_up, assert_passed, plant, read_variables
 from lib.refusals import expect_refusal
+from lib.runs import HARNESS, PASS, SLOW, UNKNOWN
 
 CLIENTS = Path(ROOT, "chaos/clients")
 TABLES, RUNNERS = CLIENTS / "examples/orders.yaml", Path(PROGRAMS, "runners/node_modules")
@@ -110,7 +112,7 @@ class Commands(Planted):
             self.write("tidemark.yaml", {"tables": stacks.TABLES, "service": service, **settings, "drill": {
                 "outages": "crash", "requests": ["GET /get/a"], "setup": note("setup"), "check": note("check"),
                 **dict.fromkeys(("before", "for", "after"), "100ms")}})
-            self.call(TIDEMARK, "drill", "--quiet", *options, statuses=(0, 2, 3, 4))
+            Drill(self.folder, *options, out=None, env=self.environment).finish(PASS, HARNESS, UNKNOWN, SLOW)
             self.expect(passed, "service", "setup", "check")
 
     def test_named_keys_win_and_get_no_token_of_the_user(self):

@@ -5,14 +5,14 @@
 import json
 import re
 import shlex
-import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, Cluster, main
+from lib.cluster import EUROPE, PROGRAMS, USA, Cluster, main
+from lib.drill import Drill
 from lib.refusals import expect_refusal
 from lib.runs import HARNESS, PASS, json_lines
 from lib.stacks import QUICK, SERVICE, TABLES
@@ -40,14 +40,11 @@ class Project(unittest.TestCase):
         (self.folder / name).parent.mkdir(exist_ok=True)
         (self.folder / name).write_bytes(text if isinstance(text, bytes) else text.encode())
 
-    def drill(self, code, *words):
-        done = subprocess.run([TIDEMARK, "drill", *words], cwd=self.folder, text=True, capture_output=True,
-                              timeout=5 * DEADLINE, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return done
+    def play(self, code, *words):
+        return Drill(self.folder, *words, out=None).finish(code)
 
     def printed(self, *words):
-        return [json.loads(text) for text in self.drill(0, "--print", *words).stdout.split("---\n")]
+        return self.play(PASS, "--print", *words).scenarios
 
     def refused(self, code, subject, *words):
         return expect_refusal(code, subject, "drill", *words, cwd=self.folder)
@@ -130,7 +127,7 @@ drill:
         keys |= set(re.findall(r"\w+", self.refused("bad_setting", "zzzzzzzzzzzz")["stderr"]))
         self.save("drill: {runbook: {zzzzzzzzzzzz: 1}}")
         keys |= {f"runbook_{key}" for key in re.findall(r"\w+", self.refused("bad_setting", "zzzzzzzzzzzz")["stderr"])}
-        options = set(re.findall(r"^  (?:-\w, |    )--([a-z-]+)", self.drill(0, "--help").stdout, re.MULTILINE))
+        options = set(re.findall(r"^  (?:-\w, |    )--([a-z-]+)", self.play(0, "--help").stdout, re.MULTILINE))
         self.assertEqual({name for name in options if not {name.replace("-", "_"), name + "s"} & keys},
                          {"cluster", "instant", "no-sandbox", "usage", "version"})
 
@@ -163,7 +160,7 @@ drill:
             self.refused("bad_setting", subject)
         self.save(TOP)
         self.refused("bad_usage", "requests")
-        self.assertIn("{url}", self.drill(HARNESS, "--outages", "crash", "--out", "out", "--", "false", "{url}").stderr)
+        self.assertIn("{url}", self.play(HARNESS, "--outages", "crash", "--out", "out", "--", "false", "{url}").stderr)
         self.save('"' + "a" * (10 * 2**20 - 1) + '"', "large.json")
         for code, subject, *words in (
                 ("bad_value", "GET orders", "--request", "GET orders"),
@@ -181,7 +178,7 @@ drill:
         self.refused("no_service", "--service", "--request", "GET /")
 
     def test_the_first_screen_of_help(self):
-        screen = self.drill(0, "--help").stdout.splitlines()[:24]
+        screen = self.play(0, "--help").stdout.splitlines()[:24]
         first_group = "\n".join(screen).split("\n\n")[1]
         self.assertEqual(re.findall(r"^ {6}--([a-z-]+)", first_group, re.MULTILINE),
                          ["allow-port", "jobs", "request", "routing", "rpo", "rto", "service", "tables"])
@@ -195,7 +192,7 @@ class Commands(Project):
                   f"homes: {{orders: {{rules: ['id=seed*:{EUROPE}', {USA}]}}}}\n"
                   f"drill: {{requests: GET /put/orders, setup: {json.dumps(SEED)}}}")
         service = f"(test -e $AWS_REGION || {has_seed}) && touch $AWS_REGION && exec {SERVICE}"
-        self.drill(PASS, *SHORT, "--service", service, "--routing", QUICK)
+        self.play(PASS, *SHORT, "--service", service, "--routing", QUICK)
         report = notes.of_run(self.folder / "out/destroyed")
         put, = report["operations"]["names"]
         self.assertLessEqual(report["figures"]["writes"], put["count"] - put["failed"] + 1)
@@ -206,8 +203,8 @@ class Commands(Project):
     def test_a_set_up_that_fails_or_hangs_stops_the_drill(self):
         self.save(TOP + "drill: {requests: GET /put/orders, out: out}")
         for subject, *words in (("7", "exit 7"), ("--setup-timeout", "sleep 600", "--setup-timeout", "1s")):
-            self.drill(HARNESS, "--setup", f"echo no such script; {words[0]}", *words[1:])
-            first, *others = json.loads((self.folder / "out/outages.json").read_text())["rows"]
+            drill = self.play(HARNESS, "--setup", f"echo no such script; {words[0]}", *words[1:])
+            first, *others = drill.table["rows"]
             self.assertEqual([row.get("run") for row in others], [None] * 7)
             self.assertIn(subject, first["reason"])
             self.assertIn("no such script", (self.folder / first["logs"][0]).read_text())
@@ -217,18 +214,18 @@ class Commands(Project):
         visit = f"{sys.executable} -c 'import sys, urllib.request as r; r.urlopen(sys.argv[1])' " \
                 "$TIDEMARK_SERVICE_URL/put/orders"
         self.save(f"tables: {TABLES}\nenv: {{A: 1, B: 2}}\nservice: {{env: {{C: \"'c d'\"}}}}")
-        self.drill(3, "--cluster", "tidemark.yaml", "--outages", "isolated", *SHORT[2:], "--env", "B==é",
-                   "--setup", record, "--check", record, "--service", f"{record}; exec {SERVICE}",
-                   "--", "sh", "-c", f"{record}; {visit}")
+        self.play(3, "--cluster", "tidemark.yaml", "--outages", "isolated", *SHORT[2:], "--env", "B==é",
+                  "--setup", record, "--check", record, "--service", f"{record}; exec {SERVICE}",
+                  "--", "sh", "-c", f"{record}; {visit}")
         self.assertEqual((self.folder / "seen").read_text().splitlines(), ["1 =é 'c d'"] * 5)
 
     def test_each_instance_has_the_fixed_port(self):
         self.save(TOP + "sandbox: true\ndrill: {requests: GET /get/a, no_failover: true}")
         words = *SHORT, "--service", f"PORT=8080 exec {SERVICE}", "--routing", "quick,port=8080"
-        self.drill(PASS, *words)
+        self.play(PASS, *words)
         operations = json_lines(self.folder / "out/destroyed/operations.ndjson")
         self.assertEqual({each["region"] for each in operations if each.get("outcome") == "ok"}, {USA, EUROPE})
-        self.assertIn("8080", self.drill(HARNESS, *words, "--allow-port", "8080").stdout)
+        self.assertIn("8080", self.play(HARNESS, *words, "--allow-port", "8080").stdout)
 
 
 class Replicate(Project):
@@ -258,8 +255,8 @@ class Replicate(Project):
 
     def test_tables_of_one_name_in_two_regions_stay_apart(self):
         self.save(json.dumps({"Resources": {"Orders": table(TableName="orders")}}), "template.json")
-        done = self.drill(0, "--print", "--tables", "template.json", "--parameters", f"AWS::Region={USA},{EUROPE}",
-                          "--replicate", EUROPE, "--outages", "crash", "--", "true")
+        done = self.play(0, "--print", "--tables", "template.json", "--parameters", f"AWS::Region={USA},{EUROPE}",
+                         "--replicate", EUROPE, "--outages", "crash", "--", "true")
         self.assertRegex(done.stderr, "orders: --replicate")
 
 
@@ -273,7 +270,7 @@ class Folders(Project):
             self.save(text, f"app/{name}")
         self.refused("bad_file", "subfolders", *self.WORDS)
         self.save(Path(TABLES).read_text(), "app/template.yaml")
-        notes_of_load = self.drill(0, *self.WORDS).stderr
+        notes_of_load = self.play(0, *self.WORDS).stderr
         self.assertTrue(all(name in notes_of_load for name in others), notes_of_load)
         self.refused("bad_file", "package.json", "--tables", "app/package.json", *self.WORDS)
         for broken in "Resources:\n  A: [", "resorces: {A: {Type: 'AWS::DynamoDB::Table'}}", '{"TableName": "carts"}':

@@ -15,7 +15,9 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, Cluster, main
+from lib.drill import Drill
 from lib.refusals import expect_refusal
+from lib.runs import PASS
 from lib.stacks import SERVICE, TABLES
 
 FIXTURES = Path(ROOT, "tests/fixtures/tables/routing")
@@ -45,12 +47,15 @@ class Template(unittest.TestCase):
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done
 
-    def drill(self, tables, routing, *options):
-        return ["drill", "--lose", USA, "--for", "1s", "--regions", f"{USA},{EUROPE}", "--service", SERVICE,
+    def words(self, tables, routing, *options):
+        return ["--lose", USA, "--for", "1s", "--regions", f"{USA},{EUROPE}", "--service", SERVICE,
                 "--tables", tables, "--routing", routing, *options, "--", *USERS]
 
+    def print(self, tables, routing, *options):
+        return Drill(self.folder, "--print", *self.words(tables, routing, *options)).finish(PASS)
+
     def printed(self, tables, routing="template", *options):
-        service = json.loads(self.tidemark(0, *self.drill(tables, routing, "--print", *options)).stdout)["service"]
+        service = self.print(tables, routing, *options).scenarios[0]["service"]
         return [service[key] for key in ("health", "interval", "threshold", "ttl")] + [len(service["records"])]
 
     def test_a_drill_prints_what_the_files_give(self):
@@ -63,14 +68,13 @@ class Template(unittest.TestCase):
         built = self.folder / ".aws-sam/build/template.yaml"
         built.parent.mkdir(parents=True)
         shutil.copy(self.template.rename(self.folder / "template.yaml"), built)
-        printed = self.tidemark(0, *self.drill(".", "template", "--print")).stdout
+        scenario, = self.print(".", "template").scenarios
         self.assertEqual({re.search(r"\((.*):\d+\)", record["id"])[1]
-                          for record in json.loads(printed)["service"]["records"]}, {".aws-sam/build/template.yaml"})
+                          for record in scenario["service"]["records"]}, {".aws-sam/build/template.yaml"})
 
     def test_a_preset_replaces_the_records_and_keeps_their_health_path(self):
         for options, path in ((), "/ready"), (("--health", "/mine"), "/mine"):
-            printed = self.tidemark(0, *self.drill(FIXTURES / "cdk.out", "quick", "--print", *options)).stdout
-            service = json.loads(printed)["service"]
+            service = self.print(FIXTURES / "cdk.out", "quick", *options).scenarios[0]["service"]
             self.assertEqual((service["health"], service.keys() & {"records", "ttl"}), (path, set()))
 
     def test_a_template_from_windows_with_numbers_in_quotes_gives_the_same(self):
@@ -81,10 +85,11 @@ class Template(unittest.TestCase):
     def test_a_longer_ttl_fails_a_drill_that_passed(self):
         for ttl, code, verdict in (1, 0, "limit_kept"), (7, 4, "limit_broken"):
             self.template.write_text(TEMPLATE.replace("Default: 45", f"Default: {ttl}"))
-            done = self.tidemark(code, *self.drill("t.yaml", QUICK, "--before", "300ms", "--for", f"{ttl + 3}s",
-                                                   "--after", "300ms", "--failover", "4s", "--out", f"out{ttl}"))
-            self.assertEqual(notes.limit(notes.of_run(self.folder / f"out{ttl}/crash"), "failover")["code"], verdict)
-            self.assertEqual(len(re.findall(rf"ttl={ttl}s\b.*Records \(\S*t\.yaml:38\)", done.stderr)), 1, done.stderr)
+            words = self.words("t.yaml", QUICK, "--before", "300ms", "--for", f"{ttl + 3}s", "--after", "300ms",
+                               "--failover", "4s")
+            drill = Drill(self.folder, *words, out=f"out{ttl}").finish(code)
+            self.assertEqual(notes.limit(drill.report(), "failover")["code"], verdict)
+            self.assertEqual(len(re.findall(rf"ttl={ttl}s\b.*Records \(\S*t\.yaml:38\)", drill.stderr)), 1)
         self.template.unlink()
         self.tidemark(4, "chaos", "recheck", "out7/crash", "--out", "again")
 
@@ -116,9 +121,9 @@ class Template(unittest.TestCase):
 
     def test_files_that_do_not_tell_their_routing_are_refused(self):
         self.template.write_text(TEMPLATE.replace("[eu-west-1.example.com]", "[192.0.2.1]"))
-        expect_refusal("bad_setting", "t.yaml:40", *self.drill("t.yaml", "template"), cwd=self.folder)
-        self.tidemark(0, *self.drill("t.yaml", f"template,192.0.2.1={EUROPE}", "--print"))
-        self.assertNotIn("t.yaml", self.tidemark(0, *self.drill("t.yaml", "route53", "--print")).stderr)
+        expect_refusal("bad_setting", "t.yaml:40", "drill", *self.words("t.yaml", "template"), cwd=self.folder)
+        self.print("t.yaml", f"template,192.0.2.1={EUROPE}")
+        self.assertNotIn("t.yaml", self.print("t.yaml", "route53").stderr)
         for tables in [], ["--tables", TABLES]:
             expect_refusal("bad_setting", "--tables", "up", "--service", SERVICE, "--routing", "template", *tables)
         (self.folder / "s.json").write_text(json.dumps({

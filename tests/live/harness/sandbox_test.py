@@ -16,6 +16,8 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, JAPAN, ROOT, USA, Client, authorization, main, wait_until
+from lib.drill import Drill
+from lib.runs import HARNESS, PASS
 from lib.sandbox import Workplace, guarded, ordinary_user
 
 PROGRAMS = Path(ROOT, "tests/live/programs/sandbox")
@@ -24,8 +26,7 @@ HOMES = {"orders": {"rules": [USA], "settle": "1m"}}
 SERVICE = shlex.join(guarded(sys.executable, "service.py"))
 UP = ("up", "--json", "--port", "0", "--control", "127.0.0.1:0", "--switch", "0", "--config", "cluster.yaml",
       "--instant")
-DRILL = ("drill", "--cluster", "cluster.yaml", "--lose", USA, "--before", "1s", "--for", "6s", "--after", "2s",
-         "--instant", "--out", "out")
+SHORT = "--cluster", "cluster.yaml", "--lose", USA, "--before", "1s", "--for", "6s", "--after", "2s", "--instant"
 WRITING = {"until": {"writes": 30}}
 HOST = f"dynamodb.{USA}.amazonaws.com"
 
@@ -146,7 +147,7 @@ class Network(Case):
 
     def test_a_container_engine_is_refused_as_the_program_or_the_service(self):
         self.write_scenario(["sudo", "-E", "/nowhere/podman", "run", "app"], {"for": "1s"})
-        for words in ((*DRILL, "--sandbox", "--", "/nowhere/docker", "run", "app"),
+        for words in (("drill", *SHORT, "--sandbox", "--", "/nowhere/docker", "run", "app"),
                       ("explore", "--sandbox", "--", "/nowhere/docker", "run", "app"),
                       (*UP, "--sandbox", "--service", "touch ran; A=1 exec /nowhere/docker compose up 2>&1 | cat"),
                       ("chaos", "run", "run.yaml", "--sandbox")):
@@ -155,8 +156,8 @@ class Network(Case):
             self.assertIn("containers.md", output)
             self.assertFalse((self.folder / "ran").exists())
         for words in ((*UP, "--service", "/nowhere/docker run app"),
-                      (*DRILL, "--no-sandbox", "--", "/nowhere/docker", "run", "app"),
-                      (*DRILL, "--setup", "/nowhere/docker run seed", "--", "true")):
+                      ("drill", *SHORT, "--no-sandbox", "--", "/nowhere/docker", "run", "app"),
+                      ("drill", *SHORT, "--setup", "/nowhere/docker run seed", "--", "true")):
             self.assertRegex(self.place.run(*words)[1], "warning.*containers.md")
 
     def test_a_trigger_calls_a_function_inside(self):
@@ -208,7 +209,8 @@ class Network(Case):
     def test_no_program_runs_where_namespaces_are_forbidden(self):
         wrapper = self.place.without_namespaces()
         self.write_scenario("touch ran", {"for": "1s"}, cluster={**CLUSTER, "sandbox": False})
-        for words in ((*DRILL, "--sandbox", "--", "touch", "ran"), ("explore", "--sandbox", "--", "touch", "ran"),
+        for words in (("drill", *SHORT, "--sandbox", "--", "touch", "ran"),
+                      ("explore", "--sandbox", "--", "touch", "ran"),
                       (*UP, "--sandbox", "--service", "touch ran"), ("chaos", "run", "run.yaml", "--sandbox")):
             code, output = self.place.run(*words, wrapper=wrapper)
             self.assertIn(code, (1, 2), output)
@@ -222,7 +224,7 @@ class Network(Case):
                                 (["--sandbox", "--allow-port", f"{HOST}:443"], HOST),
                                 (["--sandbox", "--allow-port", "10.0.0.1:80"], "redis:6379"),
                                 (["--sandbox", *(f"--allow-port={5000 + i}" for i in range(65))], "expected")):
-            for words in ((*UP, "--service", "true", *options), (*DRILL, *options, "--", "true"),
+            for words in ((*UP, "--service", "true", *options), ("drill", *SHORT, *options, "--", "true"),
                           ("chaos", "run", "run.yaml", *options)):
                 code, output = self.place.run(*words)
                 self.assertEqual(code, 2, output)
@@ -261,8 +263,7 @@ class Reports(Case):
 
     def test_a_program_that_gives_up_is_told_of_the_unknown_name(self):
         program = guarded(sys.executable, "-c", "import socket; socket.gethostbyname('db.test')")
-        code, output = self.place.run(*DRILL, "--sandbox", "--", *program)
-        self.assertEqual(code, 2, output)
+        Drill(self.place, *SHORT, "--sandbox", "--", *program).finish(HARNESS)
         self.assertEqual(self.place.run("chaos", "recheck", "out/crash", "--out", "again")[0], 2)
         self.assertIn("db.test", notes.one(notes.of_run(self.folder / "again"), "unknown_names")["names"])
 
@@ -332,17 +333,15 @@ class Programs(Case):
             self.assertEqual(self.inside(f"len({client}.list_routing_controls()['RoutingControls'])"), 2)
 
     def test_boto3_passes_a_drill(self):
-        code, output = self.place.run(*DRILL, "--sandbox", "--", *guarded(sys.executable, "writer.py", "fixed"))
-        self.assertEqual(code, 0, output)
+        Drill(self.place, *SHORT, "--sandbox", "--", *guarded(sys.executable, "writer.py", "fixed")).finish(PASS)
         self.assertRegex((self.folder / "out/crash/exec.log").read_text(), "EndpointConnectionError.*refused")
 
     @unittest.skipUnless(os.path.exists("/usr/bin/aws"), "the AWS CLI is not installed")
     def test_the_cli_passes_a_drill(self):
         script = f"""put() {{ /usr/bin/aws dynamodb put-item --table-name orders --item "$item" --region $1; }}
             while :; do n=$((n + 1)); item='{{"id": {{"S": "us#'$n'"}}}}'; put {USA} || put {EUROPE}; done"""
-        code, output = self.place.run(*DRILL, "--for", "25s", "--sandbox", "--",
-                                      *guarded("sh", "-c", script), env={"AWS_MAX_ATTEMPTS": "1"})
-        self.assertEqual(code, 0, output)
+        Drill(self.place, *SHORT, "--for", "25s", "--sandbox", "--", *guarded("sh", "-c", script),
+              env={"AWS_MAX_ATTEMPTS": "1"}).finish(PASS)
         self.assertIn(f'Could not connect to the endpoint URL: "https://{HOST}',
                       (self.folder / "out/crash/exec.log").read_text())
 

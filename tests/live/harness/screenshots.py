@@ -43,8 +43,8 @@ def take_drill(folder: Path) -> tuple[subprocess.CompletedProcess[str], str]:
         shop = shutil.copytree(Path(ROOT, SHOP), Path(clone, SHOP), ignore=shutil.ignore_patterns("runs"))
         Path(clone, "build").mkdir()
         Path(clone, "build/release").symlink_to(os.path.abspath(BUILD))
-        # Allow a minute for each outage, because a busy machine runs them in turn.
-        done = subprocess.run(["bash", "-c", script], cwd=clone, text=True, capture_output=True, timeout=8 * DEADLINE)
+        done = subprocess.run(["bash", "-c", script.replace("tidemark drill", "tidemark drill --jobs 8")], cwd=clone,
+                              text=True, capture_output=True, timeout=8 * DEADLINE)
         browser.show(CONSOLE_WIDTH)
         page, = Path(shop).glob("runs/drill/*/report.html")
         browser.open(str(page))

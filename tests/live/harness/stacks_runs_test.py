@@ -12,7 +12,9 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import Drill
 from lib.refusals import expect_refusal
+from lib.runs import SLOW
 from lib.stacks import SERVICE, TABLES
 
 VISIT = """
@@ -35,7 +37,7 @@ class Python(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-stacks-")))
         (self.folder / "user.py").write_text(VISIT)
-        self.options = ["--out", "out", "--regions", f"{USA},{EUROPE}", "--tables", TABLES, "--service", self.service,
+        self.options = ["--regions", f"{USA},{EUROPE}", "--tables", TABLES, "--service", self.service,
                         "--routing", ",".join(f"{key}={value}" for key, value in ROUTING.items())]
 
     def tidemark(self, code, *words):
@@ -57,8 +59,8 @@ class Python(unittest.TestCase):
         return report
 
     def test_a_drill_and_its_recheck(self):
-        self.tidemark(4, "drill", "--lose", USA, "--before", "300ms", "--for", "3s", "--after", "300ms", "--instant",
-                      "--user-outage", "1ms", *self.options, "--", *USERS)
+        Drill(self.folder, "--lose", USA, "--before", "300ms", "--for", "3s", "--after", "300ms", "--instant",
+              "--user-outage", "1ms", *self.options, "--", *USERS).finish(SLOW)
         report = self.figures("out/crash")
         self.assertEqual(notes.limit(report, "user_outage")["code"], "limit_broken")
         page = (self.folder / "out/crash/report.html").read_text()
@@ -68,8 +70,8 @@ class Python(unittest.TestCase):
         self.assertEqual(self.figures("again"), report)
 
     def test_a_drill_whose_users_stay_is_too_slow(self):
-        self.tidemark(4, "drill", "--lose", USA, "--before", "300ms", "--for", "1s", "--after", "300ms", *self.options,
-                      "--instant", "--routing", "policy=manual", "--", *USERS)
+        Drill(self.folder, "--lose", USA, "--before", "300ms", "--for", "1s", "--after", "300ms", *self.options,
+              "--instant", "--routing", "policy=manual", "--", *USERS).finish(SLOW)
         doubt, cause = notes.doubts(self.figures("out/crash"), "failed_over")
         self.assertIn(doubt, ("errors_stayed", "table_stayed"))  # the latter if the kill has met a write
         self.assertEqual(cause, "cause_route_control")
@@ -87,7 +89,7 @@ class Python(unittest.TestCase):
 
     def test_a_search_strikes_the_calls_of_the_service(self):
         text = self.tidemark(int(self.counts_twice), "explore", "--faults", "lost-answer,crash", "--health",
-                             "/get/health", *self.options, "--", *TEST)
+                             "/get/health", "--out", "out", *self.options, "--", *TEST)
         self.assertIn("2 requests", text)  # none is of a health check
         for kind in "lost-answer", "crash":
             self.assertEqual(f"--replay {kind}" in text, self.counts_twice, text)

@@ -80,13 +80,17 @@ class Workplace:
             self.test.skipTest("a user namespace cannot set its own limits here")
         return wrapper
 
-    def start(self, *words, env=None, wrapper=()):
-        """Starts `tidemark WORDS` in the folder, with both outputs in one pipe. It ends with the test at the latest."""
+    def process_options(self, env=None):
+        """Returns the arguments of Popen for a process of the ordinary user in the folder."""
         variables = {name: value for name, value in os.environ.items() if not name.startswith("AWS_")}
         variables |= {"HOME": str(self.folder), "TMPDIR": str(self.folder), **(env or {})}
+        return {"cwd": self.folder, "env": variables, "stdin": subprocess.DEVNULL, **ordinary_user()}
+
+    def start(self, *words, env=None, wrapper=()):
+        """Starts `tidemark WORDS` in the folder, with both outputs in one pipe. It ends with the test at the latest."""
         process = self.test.enterContext(subprocess.Popen(
-            [*wrapper, self.tidemark, *map(str, words)], cwd=self.folder, env=variables, text=True,
-            stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, **ordinary_user()))
+            [*wrapper, self.tidemark, *map(str, words)], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
+            **self.process_options(env)))
         self.test.addCleanup(process.terminate)
         return process
 

@@ -1,22 +1,24 @@
 # SPDX-License-Identifier: Apache-2.0
 """Drills of the applications in programs/serverless, and of the manual's example. None of them knows of Tidemark."""
 
-import json
 import os
 import shutil
-import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK
+from lib.cluster import EUROPE, PROGRAMS, ROOT
+from lib.drill import Drill
 from lib.processes import debian_first
 from lib.runs import PASS, json_lines
 from lib.sandbox import require_namespaces
 
 APPLICATIONS, EXAMPLE = Path(PROGRAMS, "serverless"), Path(ROOT, "docs/examples/serverless")
-SHORT = "--routing", "interval=500ms,checkers=1,threshold=2,ttl=200ms", "--before", "1s", "--for", "5s", "--after", "2s"
-ENVIRONMENT = {**os.environ, "PATH": f"{debian_first()}:{os.environ['PATH']}"}  # that python3 has boto3
+# The standby's functions are cold when its first user arrives. On a slow machine that takes 3 s, and the calls queue
+# up meanwhile. They must be through before the outage ends, or the recovery is unknown. Hence the low rate.
+SHORT = ("--routing", "interval=500ms,checkers=1,threshold=2,ttl=200ms", "--before", "1s", "--for", "8s",
+         "--after", "4s", "--rate", "4")
+ENVIRONMENT = {"PATH": f"{debian_first()}:{os.environ['PATH']}"}  # that python3 has boto3
 
 
 class Application(unittest.TestCase):
@@ -27,17 +29,12 @@ class Application(unittest.TestCase):
             shutil.copytree(source, folder, dirs_exist_ok=True, copy_function=shutil.copy)
         return folder
 
-    def drill(self, folder, code=PASS, *options, outage="crash"):
-        """Returns the problems by check. The handlers name no endpoint, so they must run in the sandbox."""
+    def play(self, folder, code=PASS, outage="crash"):
+        """The handlers name no endpoint, so they must run in the sandbox."""
         require_namespaces()
-        done = subprocess.run([TIDEMARK, "drill", "--sandbox", "--outages", outage, "--json", "--out", "out", *SHORT,
-                               *options], cwd=folder, env=ENVIRONMENT, text=True, capture_output=True,
-                              timeout=10 * DEADLINE, check=False)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        return {name: check["problems"] for name, check in json.loads(done.stdout)["rows"][0]["checks"].items()
-                if check["result"] == "failed"}
+        return Drill(folder, "--sandbox", "--outages", outage, *SHORT, env=ENVIRONMENT).finish(code)
 
     def check_failover(self, folder):
         self.assertLessEqual(len((folder / "tidemark.yaml").read_text().splitlines()), 6)
-        self.drill(folder)
-        self.assertIn(EUROPE, {row.get("region") for row in json_lines(folder / "out/crash/operations.ndjson")})
+        run = self.play(folder).run()
+        self.assertIn(EUROPE, {row.get("region") for row in json_lines(run / "operations.ndjson")})

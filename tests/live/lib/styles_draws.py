@@ -7,7 +7,7 @@ import sys
 from typing import Callable
 
 from lib.cluster import BUILD, LIVE
-from lib.styles_gates import Assertion, Drill, Live, Reading, Report, Scenario
+from lib.styles_gates import Assertion, DrillGate, Live, Reading, Report, Scenario
 from lib.styles_record import Record
 from programs.styles_program import MISTYPED, READ, WRITE, Switches
 
@@ -89,7 +89,7 @@ OUTAGES = {
     "html-errors": Outage({"do": "api.error", "form": "html"}),
 }
 LINK_DELAYS_MS = (1, 100, 300, 300)
-GATES = {"report": Report, "drill": Drill, "scenario": Scenario, "assertion": Assertion, "reading": Reading}
+GATES = {"report": Report, "drill": DrillGate, "scenario": Scenario, "assertion": Assertion, "reading": Reading}
 MEASUREMENTS = {
     "failover": Measurement(Record.failover, "--failover", 1, 20, slack_s=0.25),
     "error_span": Measurement(Record.error_span, "--error-span", 1, 30, slack_s=0.1, suits=lambda s: not s.service),
@@ -156,7 +156,7 @@ class Draw:
         if self.correct:
             may_break, may_pass = self.outage.kills and self.delay_ms > 1, True
         else:
-            may_break, may_pass = True, self.gate is Drill and "failover" in self.defect.breaks
+            may_break, may_pass = True, self.gate is DrillGate and "failover" in self.defect.breaks
         tight = self.choose("tight", [True] * may_break + [False] * may_pass)
         names = list(self.measurements)
         if tight or not self.correct:
@@ -175,4 +175,4 @@ class Draw:
 
 
 def can_play(gate, style, outage):
-    return gate is not Drill or outage.drill is not None and (style.homes or style.service)
+    return gate is not DrillGate or outage.drill is not None and (style.homes or style.service)

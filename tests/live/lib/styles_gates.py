@@ -15,6 +15,7 @@ import urllib.parse
 
 from lib import notes
 from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, ROOT, TIDEMARK, ApiError, Client, Cluster, Unknown, wait_until
+from lib.drill import Drill
 from lib.runs import json_lines
 from lib.styles_record import SETTLE_S, Record, Scan
 from programs.styles_program import HOME, NEIGHBOUR, STANDBY
@@ -96,6 +97,9 @@ class Gate(contextlib.ExitStack):
                 words, cwd=self.folder, env={**os.environ, **variables}, stdin=subprocess.DEVNULL, stdout=printed,
                 stderr=printed))
         self.callback(self.process.terminate)
+        self.await_first_write()
+
+    def await_first_write(self):
         wait_until("the program writes", lambda: self.has_ended() or self.record.read().acknowledged())
         assert self.record.read().requests, self.printed()
         port = int((self.folder / "control").read_text().rpartition(":")[2])
@@ -149,7 +153,7 @@ class Run(Gate):
 
     def play(self, thresholds):
         """Returns the result and the report. The run's last phase ends with the program."""
-        self.start([TIDEMARK, *self.arguments(thresholds)])
+        self.begin(thresholds)
         wait_until("the outage begins", self.is_down)
         try:
             self.watch_outage(self.is_down)
@@ -162,7 +166,7 @@ class Run(Gate):
         return RESULTS[self.process.returncode], self.printed()
 
 
-class Drill(Run):
+class DrillGate(Run):
     judges_stranded = True
 
     def play(self, thresholds):
@@ -171,22 +175,28 @@ class Drill(Run):
             notes.one(notes.of_run(self.folder / "out/crash"), "delayed", home=HOME)
         return result, report
 
-    def arguments(self, thresholds):
+    def begin(self, thresholds):
         strays = [] if self.switches.service else ["--strays=1000"]  # so that only the drawn thresholds decide
-        return ["drill", "--cluster=cluster.json", "--out=out", "--quiet", f"--lose={HOME}", *self.draw.outage.drill,
-                f"--before={self.draw.before_ms}ms", f"--for={OUTAGE_S}s", "--after=2m", *strays,
-                *options_of(thresholds, "--judge"), "--", *PROGRAM]
+        self.drill = self.enter_context(Drill(
+            self.folder, "--cluster=cluster.json", "--quiet", f"--lose={HOME}", *self.draw.outage.drill,
+            f"--before={self.draw.before_ms}ms", f"--for={OUTAGE_S}s", "--after=2m", *strays,
+            *options_of(thresholds, "--judge"), "--", *PROGRAM))
+        self.process = self.drill.process
+        self.await_first_write()
+
+    def printed(self):
+        return self.drill.printed
 
 
 class Scenario(Run):
-    def arguments(self, thresholds):
+    def begin(self, thresholds):
         self.save("scenario.json", {
             "name": "styles", "cluster": {"config": "cluster.json"}, "workload": {"exec": PROGRAM},
             "phases": [{"until": {"writes": 1}}, {"for": f"{self.draw.before_ms}ms"},
                        {"for": f"{OUTAGE_S}s", "faults": [{"at": "0s", "region": HOME, **self.draw.outage.fault}]},
                        {"do": "heal-all", "for": "2m"}],
             "expect": {t.name: {t.table: t.expectation} if t.table else t.expectation for t in thresholds}})
-        return ["chaos", "run", "scenario.json", "--out=out"]
+        self.start([TIDEMARK, "chaos", "run", "scenario.json", "--out=out"])
 
 
 class Live(Gate):

@@ -12,7 +12,8 @@ import tempfile
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA, main
+from lib.cluster import DEADLINE, EUROPE, PROGRAMS, USA, main
+from lib.drill import Drill
 from lib.lambda_command import HANDLERS, HEADERS, NODE_COMMAND, PYTHON_PATH, TARGET, Served
 from lib.runs import PASS, SLOW, json_lines
 from lib.sdk_examples import ENVIRONMENT, INSTALLED, needs_sdks
@@ -44,7 +45,7 @@ PYTHON = f"{INSTALLED}/boto3/bin/python"
 class Python(Served):
     command = "env", f"PYTHONPATH={PYTHON_PATH}", PYTHON, "-m", "tidemark._serve"
 
-    def drill(self, code, tries, *options, links=None):
+    def play(self, code, tries, *options, links=None):
         """Returns the drill's folder. `self.daemon` gets what the tracer sends to X-Ray, so there is no sandbox."""
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(self.handlers, folder / "src")
@@ -54,13 +55,10 @@ class Python(Served):
         self.daemon.settimeout(DEADLINE)
         variables = {"TRIES": str(tries), "AWS_XRAY_DAEMON_ADDRESS": f"127.0.0.1:{self.daemon.getsockname()[1]}"}
         service = shlex.join([*self.command, "--timeout", "2", "POST /orders=src/orders.create"])
-        done = subprocess.run(
-            [TIDEMARK, "drill", "--lose", USA, "--before", "300ms", "--for", "7s", "--after", "1s", "--out", "out",
-             "--cluster", "cluster.yaml", "--tables", TABLES,
-             "--routing", "quick,interval=200ms,checkers=1,threshold=2,ttl=200ms",
-             "--instant", "--no-sandbox", *options, "--service", service, "--", PYTHON, "-c", USERS],
-            cwd=folder, env={**ENVIRONMENT, **variables}, text=True, capture_output=True, timeout=5 * DEADLINE)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
+        Drill(folder, "--lose", USA, "--before", "300ms", "--for", "7s", "--after", "1s", "--cluster", "cluster.yaml",
+              "--tables", TABLES, "--routing", "quick,interval=200ms,checkers=1,threshold=2,ttl=200ms", "--instant",
+              "--no-sandbox", *options, "--service", service, "--", PYTHON, "-c", USERS,
+              env={**ENVIRONMENT, **variables}).finish(code)
         return folder
 
     def test_the_parser_takes_both_payloads(self):
@@ -71,7 +69,7 @@ class Python(Served):
 
     def test_a_handler_that_fails_over_passes_and_its_lost_writes_have_the_users_traces(self):
         # The outage begins soon after the first good response, so even that write is still on the link.
-        folder = self.drill(PASS, 1, "--disk", links={f"{USA}->{EUROPE}": {"delay": "1s"}})
+        folder = self.play(PASS, 1, "--disk", links={f"{USA}->{EUROPE}": {"delay": "1s"}})
         run = folder / "out/destroyed"
         self.assertEqual(notes.limit(notes.of_run(run), "failed_over")["code"], "limit_kept")
         traces = dict(json_lines(folder / "traces.ndjson"))
@@ -82,7 +80,7 @@ class Python(Served):
         self.assertIn(segment["trace_id"][2:].replace("-", ""), list(traces.values())[::2])
 
     def test_a_handler_whose_retries_outlast_its_timeout_does_not_pass(self):
-        run = self.drill(SLOW, 25) / "out/crash"
+        run = self.play(SLOW, 25) / "out/crash"
         self.assertIsNone(notes.one(notes.of_run(run), "failover")["duration"]["at_most"])
         self.assertIn("Task timed out after 2.00 seconds", (run / f"service-{EUROPE}.log").read_text())
 

@@ -14,6 +14,7 @@ from types import SimpleNamespace
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, main
+from lib.drill import Drill
 from lib.manual import Block, blocks, run_blocks
 from lib.runs import PASS, json_lines
 from lib.sandbox import Workplace, guarded, ordinary_user
@@ -43,15 +44,12 @@ class Project(Workplace):
                         ["jar", "cfm", f"{main_class.split('.')[-1].lower()}.jar", "manifest", "-C", "classes", "."]):
             subprocess.run(command, cwd=self.folder, check=True, timeout=10 * DEADLINE)
 
-    def drill(self, jar, *options):
+    def play(self, jar, *options):
         """Runs the page's drill of this jar with further options, and requires a pass. Returns the run's folder."""
-        _, *words = shlex.split(example("guides/spring-and-kcl.md", jar).text.replace("\\\n", ""))
+        _, _, *words = shlex.split(example("guides/spring-and-kcl.md", jar).text.replace("\\\n", ""))
         service, end = words.index("--service") + 1, words.index("--")
         words[service] = shlex.join(guarded("sh", "-c", words[service]))
-        code, output = self.run(*words[:end], "--after", "1s", "--out", "out", *options, *words[end:], timeout=500,
-                                env=JVM)
-        assert code == PASS, output
-        return self.folder / "out" / words[words.index("--outages") + 1]
+        return Drill(self, *words[:end], "--after", "1s", *options, *words[end:], env=JVM).finish(PASS).run()
 
 
 @needs_sdks
@@ -62,7 +60,7 @@ class Spring(unittest.TestCase):
         cls.project = Project(owner, "spring", "shop.Shop", *Path(ROOT, "chaos/clients/java/src/main").rglob("*.java"))
 
     def test_the_service_fails_over_in_a_drill(self):
-        self.assertTrue(notes.of_run(self.project.drill("shop.jar"))["figures"]["failed_over"])
+        self.assertTrue(notes.of_run(self.project.play("shop.jar"))["figures"]["failed_over"])
 
     def test_the_context_uses_the_helpers_cluster(self):
         folder = self.project.folder
@@ -92,7 +90,7 @@ class Kcl(unittest.TestCase):
         (project.folder / "shop").write_text(self.SHOP)
         (project.folder / "shop").chmod(0o755)
         # Allow slow health checks, because other tests' JVMs can keep the shop from the processors for seconds.
-        run = project.drill("shipper.jar", "--before", "2s", "--routing", "quick,start_timeout=5m,interval=2s")
+        run = project.play("shipper.jar", "--before", "2s", "--routing", "quick,start_timeout=5m,interval=2s")
         self.assertEqual([row["table"] for row in notes.of_run(run)["by_table"]], ["orders"])
         self.assertIn('"shipper"', json.dumps(list(json_lines(run / "journal.ndjson.gz"))))
         log = (run / f"service-{EUROPE}.log").read_text()

@@ -11,7 +11,8 @@ import unittest
 from pathlib import Path
 from types import SimpleNamespace
 
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, USA, Client, item, main, wait_until
+from lib.cluster import EUROPE, PROGRAMS, USA, Client, item, main, wait_until
+from lib.drill import Drill
 from lib.lambda_command import HANDLERS, PYTHON_PATH
 from lib.processes import free_ports
 from lib.runs import PASS
@@ -59,16 +60,14 @@ class Sdks(unittest.TestCase):
             words = [*self.old[name], region] if name in self.old else [*self.current[name], "aws", region]
             programs.append(SimpleNamespace(stdin=self.fifo(f"in{n}", "w"), stdout=self.fifo(f"out{n}", "r")))
             script += f"{shlex.join(guarded(*words))} <in{n} >out{n} &\n"
-        self.drill = self.place.start(
-            "drill", "--sandbox", "--cluster", "cluster.yaml", "--lose", USA, "--before", "100ms", "--for", "10s",
-            "--after", "3s", "--instant", "--", *guarded("sh", "-c", script + "wait"), env={"AWS_MAX_ATTEMPTS": "1"})
         addresses = self.place.folder / "addresses"
         self.addCleanup(addresses.unlink, missing_ok=True)
-        self.addCleanup(self.drill.terminate)
-        wait_until("the drill starts", lambda: self.drill.poll() is not None or addresses.exists() and
-                   addresses.read_text())
-        if self.drill.poll() is not None:
-            self.fail(self.drill.stdout.read())
+        self.drill = self.enterContext(Drill(
+            self.place, "--sandbox", "--cluster", "cluster.yaml", "--lose", USA, "--before", "100ms", "--for", "10s",
+            "--after", "3s", "--instant", "--", *guarded("sh", "-c", script + "wait"), env={"AWS_MAX_ATTEMPTS": "1"},
+            out=None))
+        wait_until("the drill starts", lambda: self.drill.has_ended() or addresses.exists() and addresses.read_text())
+        self.assertFalse(self.drill.has_ended(), self.drill.printed)
         self.door, self.control = addresses.read_text().split()
         return programs
 
@@ -82,8 +81,7 @@ class Sdks(unittest.TestCase):
         wait_for_outcome(home, ["connection refused"], "usa-1")
         wait_for_outcome(programs[0], ["written"], "usa-2")
         wait_for_outcome(home, ["written"], "usa-3")
-        output = self.drill.communicate(timeout=2 * DEADLINE)[0]
-        self.assertEqual(self.drill.returncode, PASS, output)
+        self.drill.finish(PASS)
 
     def test_each_raises_the_lookup_error_of_the_manuals_table(self):
         healthy, *programs = self.start_drill(("Go", EUROPE), *((name, USA) for name in self.errors))

@@ -7,18 +7,18 @@ import os
 import re
 import shlex
 import shutil
-import subprocess
 import tempfile
 import unittest
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, ROOT, TIDEMARK, main
-from lib.runs import HARNESS, PASS, WRONG, json_lines
+from lib.cluster import EUROPE, PROGRAMS, ROOT, main
+from lib.drill import Drill
+from lib.runs import PASS, SLOW, UNKNOWN, json_lines
 from lib.sdk_examples import INSTALLED, compile_go, needs_sdks
 
 MODULES = Path(PROGRAMS, "libraries/node_modules")
-ENVIRONMENT = {**os.environ, "PATH": f"{INSTALLED}/web/bin:{os.environ['PATH']}"}
+ENVIRONMENT = {"PATH": f"{INSTALLED}/web/bin:{os.environ['PATH']}"}
 
 
 @needs_sdks
@@ -31,17 +31,14 @@ class Project(unittest.TestCase):
             if path.is_file():
                 self.assertNotIn("tidemark", path.read_text().lower(), path)
 
-    def drill(self, *words):
+    def play(self, *words):
         """Returns the drill's table and its folder."""
-        done = subprocess.run([TIDEMARK, "drill", *words], cwd=self.folder, env=ENVIRONMENT, text=True,
-                              capture_output=True, timeout=15 * DEADLINE, check=False)
-        self.assertNotIn(done.returncode, (WRONG, HARNESS), done.stdout + done.stderr)
-        path, = {path.resolve() for path in self.folder.glob("runs/drill/*/outages.json")}
-        return json.loads(path.read_text()), path.parent
+        drill = Drill(self.folder, *words, out=None, jobs=4, env=ENVIRONMENT).finish(PASS, UNKNOWN, SLOW)
+        return drill.table, drill.out
 
     def has_eight_outages(self, names):
         """All three services let their health check read the table, and limit each call to a second or so."""
-        table, out = self.drill("--routing", "checkers=1")  # 15 in each of eight runs would overload two cores
+        table, out = self.play("--routing", "checkers=1")  # 15 in each of four runs would overload two cores
         rows = {row["name"]: row for row in table["rows"] if row["began"]}
         self.assertEqual(len(rows), 8, table)
         for name in "crash", "destroyed", "hang", "dns", "lagging":
@@ -86,8 +83,8 @@ class Locust(Project):
         shutil.copy(Path(ROOT, "docs/examples/locustfile.py"), self.folder)
         guide = Path(ROOT, "docs/guides/drills.md").read_text().replace("\\\n", "")
         command, = re.findall(r"^tidemark drill (.* -- locust .*)$", guide, re.MULTILINE)
-        _, out = self.drill("--outages", "crash", "--for", "12s", "--after", "5m", *shlex.split(command),
-                            "--run-time", "28s", "--stop-timeout", "15s", "--json-file", "counts")
+        _, out = self.play("--outages", "crash", "--for", "12s", "--after", "5m", *shlex.split(command),
+                           "--run-time", "28s", "--stop-timeout", "15s", "--json-file", "counts")
         own = {f"{each['method']} {each['name']}": (each["num_requests"], each["num_failures"])
                for each in json.loads((self.folder / "counts.json").read_text())}
         names = notes.of_run(out / "crash")["operations"]["names"]

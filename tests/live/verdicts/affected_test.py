@@ -5,19 +5,20 @@ truth is what a new instance of the service can read back, and what the service 
 
 import collections
 import concurrent.futures
+import itertools
 import json
 import os
 import random
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 import traceback
 from pathlib import Path
 
-from lib import notes
-from lib.cluster import DEADLINE, EUROPE, PROGRAMS, TIDEMARK, USA
+from lib import notes, share
+from lib.cluster import EUROPE, PROGRAMS, USA
+from lib.drill import Drill
 from lib.inheritance import TEST_NAME
 from lib.runs import PASS, UNKNOWN, WRONG, json_lines
 from lib.scripted_run import command_line, expect
@@ -46,21 +47,14 @@ class Run:
         users = ["--", *SHOP, "load", *styles] if loads else [
             "--service", "exec " + shlex.join([*SHOP, "serve"]), "--routing", QUICK, "--rate", str(15 * len(styles)),
             *(f"--request=POST /{style}/{{id}}" for style in styles)]
-        self.summary = self.tidemark(codes, "drill", "--cluster=cluster.json", "--out=out", f"--outages={outage}",
-                                     f"--lose={USA}", "--before=2s", "--for=2s", "--after=2s", "--quiet",
-                                     "--accept=recovery", *options, *users)
+        drill = Drill(folder, "--cluster=cluster.json", f"--outages={outage}", f"--lose={USA}", "--before=2s",
+                      "--for=2s", "--after=2s", "--quiet", "--accept=recovery", *options, *users).finish(*codes)
+        self.code, self.summary, self.row = drill.code, drill.printed, drill.row
         self.report, self.affected = self.results(self.out)
-        self.tidemark([self.code], "chaos", "recheck", self.out, "--out=again")
+        drill.recheck()
         expect.assertEqual(self.results(folder / "again"), (self.report, self.affected))
         self.confirmed = {line["id"]: line["name"] for line in json_lines(self.out / "operations.ndjson")
                           if line.get("outcome") == "ok"}
-
-    def tidemark(self, codes, *words):
-        done = subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=4 * DEADLINE, check=False)
-        assert done.returncode in codes and "Sanitizer" not in done.stdout, done.stdout
-        self.code = done.returncode
-        return done.stdout
 
     @staticmethod
     def results(folder):
@@ -74,9 +68,6 @@ class Run:
     def noted(self, file):
         """The confirmed operations that the shop has listed in this file."""
         return set((self.folder / file).read_text().split()) & set(self.confirmed)
-
-    def row(self):
-        return json.loads((self.folder / "out/outages.json").read_text())["rows"][0]
 
 
 READ_BACK = "--check=" + shlex.join(["env", f"SHOP_REGION={EUROPE}", *SHOP, "read-back"])
@@ -93,7 +84,7 @@ def lost_orders(folder, seed):
     expect.assertEqual(run.named("lost") & lacks_order, lost)
     expect.assertEqual({(line["harm"], line["doubtful"]) for line in run.affected}, {("lost", False)})
     notes.one(run.report, "operations_lost", count=len(run.affected))
-    expect.assertEqual(run.row()["affected"], {"lost": len(run.affected)})
+    expect.assertEqual(run.row["affected"], {"lost": len(run.affected)})
     expect.assertRegex(" ".join(run.summary.split()), rf'\b{len(run.affected)} \w+ "destroyed"')
     for write in json_lines(run.out / "lost.ndjson"):
         if write["table"] == "orders":
@@ -122,10 +113,10 @@ def dropped_orders(folder, outage):
     run = Run(folder, outage, ["dropping", "plain", "locking", "logging"], READ_BACK, codes=[WRONG])
     expect.assertEqual(run.named("dropped") | run.named("dropped", doubtful=True), run.noted("absent"))
     expect.assertGreater(len(run.named("dropped")), 2)
-    expect.assertEqual(run.row()["affected"]["dropped"], len(run.named("dropped")))
-    expect.assertEqual(sum(problem["count"] for problem in run.row()["checks"]["drops"]["problems"]),
+    expect.assertEqual(run.row["affected"]["dropped"], len(run.named("dropped")))
+    expect.assertEqual(sum(problem["count"] for problem in run.row["checks"]["drops"]["problems"]),
                        len(run.named("dropped")))
-    expect.assertEqual(run.row()["cells"]["dropped"].split()[0], str(len(run.named("dropped"))))
+    expect.assertEqual(run.row["cells"]["dropped"].split()[0], str(len(run.named("dropped"))))
     expect.assertIn(f"out/{outage}/{FILE}", run.summary)
 
 
@@ -184,13 +175,14 @@ def play(script, *arguments):
 
 def main():
     parser = command_line()
-    parser.add_argument("--lost-seeds", type=int, default=1)
-    parser.add_argument("--correct-seeds", type=int, default=2)
+    parser.add_argument("--seeds", type=int, help="play only so many correct shops, and a fifth as many losses")
     options = parser.parse_args()
-    jobs = [(lost_list,), (stranded_orders,), (charged_twice,),
-            *((script, outage) for script in (dropped_orders, dropped_from_one_item) for outage in ("errors", "dns")),
-            *((lost_orders, seed) for seed in range(options.lost_seeds)),
-            *((correct_shop, seed) for seed in range(options.correct_seeds))]
+    if options.seeds:
+        jobs = [*((lost_orders, seed) for seed in share.seeds(range(options.seeds // 5))),
+                *((correct_shop, seed) for seed in share.seeds(range(options.seeds)))]
+    else:
+        jobs = [(lost_list,), (stranded_orders,), (charged_twice,), (lost_orders, 0), (correct_shop, 0),
+                (correct_shop, 1), *itertools.product((dropped_orders, dropped_from_one_item), ("errors", "dns"))]
     totals, failed = collections.Counter(), 0
     with concurrent.futures.ThreadPoolExecutor(options.at_once) as pool:
         for (script, *arguments), future in [(job, pool.submit(play, *job)) for job in jobs]:

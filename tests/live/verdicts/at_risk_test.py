@@ -10,7 +10,7 @@ import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lib import drill, notes
+from lib import notes, scripted_run
 from lib.cluster import DEADLINE, EUROPE, REGIONS, TIDEMARK, USA, Cluster, item, main, wait_until
 
 PASS, WRONG, UNKNOWN = 0, 1, 3
@@ -159,7 +159,7 @@ class Scenarios(unittest.TestCase):
             run.finish()
             run.expect_figures(at_risk_count=5)
             self.assertEqual(run.code, WRONG)
-        drill.play([], script)
+        scripted_run.play([], script)
 
     def test_in_the_simulator_the_age_is_one_round_trip(self):
         path = Path(self.enterContext(tempfile.TemporaryDirectory())) / "risk.yaml"

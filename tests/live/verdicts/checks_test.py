@@ -3,7 +3,6 @@
 """A drill's checks and waivers, as its files show them. The class Shop is the long target `shop_seeds`."""
 
 import json
-import subprocess
 import sys
 import unittest
 import xml.etree.ElementTree as ElementTree
@@ -11,7 +10,8 @@ import xml.etree.ElementTree as ElementTree
 import yaml
 
 from lib import notes
-from lib.cluster import EUROPE, ROOT, TIDEMARK, USA, main
+from lib.cluster import EUROPE, ROOT, USA, main
+from lib.drill import Drill
 from lib.runs import HARNESS, PASS, SLOW, WRONG
 from lib.sandbox import Workplace
 
@@ -65,16 +65,14 @@ class Waivers(unittest.TestCase):
         self.place = Workplace(self)
         self.out = self.place.folder / "out"
 
-    def drill(self, code, accept, outages="crash", program=PROGRAM, options=()):
+    def play(self, code, accept, outages="crash", program=PROGRAM, options=()):
         files = {"tables.json": {"Resources": {name: table(name) for name in ("orders", "likes")}},
                  "tidemark.yaml": {"tables": "tables.json", "durability": "os", "drill": {
-                     "before": "2s", "for": "2s", "after": "3s", "outages": outages, "accept": accept, "jobs": 1,
+                     "before": "2s", "for": "2s", "after": "3s", "outages": outages, "accept": accept,
                      "exec": [sys.executable, "-S", "-c", program, USA, EUROPE]}}}
         for name, content in files.items():
             (self.place.folder / name).write_text(json.dumps(content))
-        came, output = self.place.run("drill", "--out", "out", "--quiet", *options)
-        self.assertEqual(came, code, output)
-        return json.loads((self.out / "outages.json").read_text())
+        return Drill(self.place, "--quiet", *options).finish(code).table
 
     def cases(self):
         """The type of each check's failure in junit.xml, or None."""
@@ -83,7 +81,7 @@ class Waivers(unittest.TestCase):
                 if case.get("classname") == "tidemark.drill.crash"}
 
     def test_the_printed_waivers_lift_the_failed_checks(self):
-        summary = self.drill(WRONG, [])
+        summary = self.play(WRONG, [])
         checks = summary["rows"][0]["checks"]
         self.assertEqual({name: check["result"] for name, check in checks.items()},
                          dict.fromkeys(CHECKS, "passed") | {"recovery": "failed", "overwrites": "failed"}, checks)
@@ -91,7 +89,7 @@ class Waivers(unittest.TestCase):
         waivers = {entry for finding in summary["findings"] for entry in yaml.safe_load(finding["accept"])["accept"]}
         self.assertEqual(waivers, {"overwrites=likes@crash", "recovery=the report@crash"})
 
-        summary = self.drill(PASS, [*sorted(waivers), "drops", "overwrites=orders"])
+        summary = self.play(PASS, [*sorted(waivers), "drops", "overwrites=orders"])
         self.assertEqual([waiver["covered"] for waiver in summary["waivers"]], [["crash"], ["crash"], [], []])
         self.assertEqual((summary["conclusion"], self.cases()), ("pass", dict.fromkeys(CHECKS)))
         self.assertGreater(summary["rows"][0]["figures"]["lost_updates"], 0)
@@ -100,13 +98,13 @@ class Waivers(unittest.TestCase):
         notes.one(notes.of_run(self.place.folder / "again"), "waived", waiver="overwrites=likes")
 
     def test_an_rpo_that_an_earlier_outage_would_miss_gives_that_reason(self):
-        summary = self.drill(WRONG, ["recovery"], program=BURST, options=("--rpo", "100ms", "--before", "4s"))
+        summary = self.play(WRONG, ["recovery"], program=BURST, options=("--rpo", "100ms", "--before", "4s"))
         rpo, = (each for each in summary["objectives"] if each["name"] == "RPO")
         self.assertEqual((summary["rows"][0]["figures"]["stranded_count"], rpo["result"]), (0, "missed"))
         self.assertIn(summary["rows"][0]["checks"]["rpo"]["problems"][0]["text"], rpo["text"])
 
     def test_a_waiver_of_an_unknown_table_ends_the_drill(self):
-        first, second = self.drill(HARNESS, ["overwrites", "overwrites=lieks"], "crash,hang")["rows"]
+        first, second = self.play(HARNESS, ["overwrites", "overwrites=lieks"], "crash,hang")["rows"]
         self.assertEqual((first["exit_code"], second["began"]), (SLOW, False))
 
 
@@ -114,11 +112,9 @@ class Shop(unittest.TestCase):
     def test_each_outage_has_one_result_in_20_seeds(self):
         for health, too_slow in ("/ping", {"hang", "dns", "errors", "slow"}), ("/health", {"errors"}):
             with self.subTest(health):
-                done = subprocess.run([TIDEMARK, "drill", "--health", health, "--repeat", "20", "--json", "--quiet",
-                                       "--out", Workplace(self).folder / "out"],
-                                      cwd=f"{ROOT}/docs/examples/shop", stdout=subprocess.PIPE, check=False)
-                results = {row["name"]: [run["exit_code"] for run in row["runs"]]
-                           for row in json.loads(done.stdout)["rows"]}
+                rows = Drill(f"{ROOT}/docs/examples/shop", "--health", health, "--repeat", "20", jobs=8,
+                             out=Workplace(self).folder / "out").finish(timeout=None).rows
+                results = {name: [run["exit_code"] for run in row["runs"]] for name, row in rows.items()}
                 self.assertEqual(results, {name: [SLOW if name in too_slow else PASS] * 20 for name in results})
 
 

@@ -10,10 +10,11 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import EUROPE, PROGRAMS, USA, main
+from lib.drill import Drill
+from lib.runs import HARNESS, PASS, SLOW, UNKNOWN, json_lines
 from lib.sandbox import Workplace
 from lib.stacks import QUICK
 
-PASS, ERROR, UNKNOWN, SLOW = 0, 2, 3, 4
 SERVICE = [sys.executable, "-S", "stacks_service.py"]
 # Writes in the first Region that answers. Its argument says whether it uses the Regions' endpoints.
 PROGRAM = """
@@ -62,32 +63,28 @@ class Case(unittest.TestCase):
         self.place.add(Path(PROGRAMS, "stacks_service.py"))
         self.wrapper = ()
 
-    def run_drill(self, *options, template=None, top=None, **section):
+    def play(self, code, *options, template=None, top=None, **section):
         files = {"tables.json": template or global_table(),
                  "tidemark.yaml": {"tables": "tables.json", "durability": "os", **(top or {}),
-                                   "drill": {"before": "1s", "for": "2s", "after": "1s", "jobs": 3, **section}}}
+                                   "drill": {"before": "1s", "for": "2s", "after": "1s", **section}}}
         for name, content in files.items():
             (self.place.folder / name).write_text(json.dumps(content))
-        return self.place.run("drill", "--out", "out", "--quiet", *options, wrapper=self.wrapper)
+        self.drill = Drill(self.place, "--quiet", *options, jobs=3, wrapper=self.wrapper).finish(code)
+        return self.drill
 
-    def drill(self, code, outages, *options, **more):
+    def reports(self, code, outages, *options, **more):
         """Returns the report of each outage that ran."""
-        came, self.output = self.run_drill("--outages", outages, *options, **more)
-        self.assertEqual(came, code, self.output)
-        self.table = json.loads((self.place.folder / "out/outages.json").read_text())
-        self.rows = {row["name"]: row for row in self.table["rows"]}
-        return {name: notes.of_run(self.place.folder / "out" / name) for name, row in self.rows.items() if "run" in row}
+        drill = self.play(code, "--outages", outages, *options, **more)
+        return {name: drill.report(name) for name, row in drill.rows.items() if "run" in row}
 
     def service(self, code, outages, request, top=None, command=SERVICE, **more):
-        return self.drill(code, outages, "--routing", QUICK, requests=request, rate=50,
-                          top={"service": {"exec": command}, **(top or {})}, **more)
+        return self.reports(code, outages, "--routing", QUICK, requests=request, rate=50,
+                            top={"service": {"exec": command}, **(top or {})}, **more)
 
 
 class Choices(Case):
     def scenario(self, *options, outage="hang", **more):
-        code, output = self.run_drill("--print", "--outages", outage, *options, exec="true", **more)
-        self.assertEqual(code, PASS, output)
-        return json.loads(output[output.index("{\n"):])
+        return self.play(PASS, "--print", "--outages", outage, *options, exec="true", **more).scenarios[0]
 
     def sandbox(self, *options, **more):
         scenario = self.scenario(*options, **more)
@@ -115,9 +112,7 @@ class Choices(Case):
                                        (["--sandbox", "--no-sandbox"], {"exec": "true"}, "--no-sandbox"),
                                        (["--capacity", "on"], {"exec": "true"}, "declared"),
                                        ([], {"exec": "docker run shop"}, "`sandbox: false`")):
-            code, output = self.run_drill(*options, **section)
-            self.assertEqual(code, ERROR, output)
-            self.assertIn(word, output)
+            self.assertIn(word, self.play(HARNESS, *options, **section).printed)
 
     def test_only_a_declared_capacity_turns_throttling_on(self):
         def chosen(*options, **more):
@@ -134,26 +129,30 @@ class Choices(Case):
 
 class Sandbox(Case):
     def program(self, code, outages, way, **more):
-        return self.drill(code, outages, exec=[sys.executable, "-S", "-c", PROGRAM, way], **more)
+        return self.reports(code, outages, exec=[sys.executable, "-S", "-c", PROGRAM, way], **more)
+
+    def check_advice(self):
+        finding, = self.drill.table["findings"]
+        self.assertIn("accept: no_sandbox", finding["advice"])
 
     def test_a_row_that_needed_the_forbidden_sandbox_is_unknown(self):
         self.wrapper = self.place.without_namespaces()
         for way, codes in (("door", [PASS, UNKNOWN, UNKNOWN]), ("endpoints", [PASS, PASS, UNKNOWN])):
             reports = self.program(UNKNOWN, "crash,hang,dns", way)
-            self.assertEqual([row["exit_code"] for row in self.rows.values()], codes, self.output)
+            self.assertEqual([row["exit_code"] for row in self.drill.rows.values()], codes, self.drill.printed)
             self.assertEqual([bool(notes.every(report, "sandbox_forbidden")) for report in reports.values()],
                              [code == UNKNOWN for code in codes])
-            self.assertEqual(["accept: no_sandbox" in finding["advice"] for finding in self.table["findings"]], [True])
-            self.assertIn("max_user_namespaces", self.output)
+            self.check_advice()
+            self.assertIn("max_user_namespaces", self.drill.printed)
         self.wrapper = ()
         self.assertEqual(self.place.run("chaos", "recheck", "out/dns", "--out", "again")[0], UNKNOWN)
 
     def test_a_row_whose_calls_went_to_the_front_door_is_unknown(self):
         reports = self.program(UNKNOWN, "crash,hang,dns", "door", rto="10s")
-        self.assertEqual([(self.rows[name]["exit_code"], bool(notes.every(report, "sandbox_bypassed")))
+        self.assertEqual([(self.drill.rows[name]["exit_code"], bool(notes.every(report, "sandbox_bypassed")))
                           for name, report in reports.items()], [(PASS, False), (UNKNOWN, True), (UNKNOWN, True)])
-        self.assertEqual([each["result"] for each in self.table["objectives"] if each["name"] == "RTO"], ["unknown"])
-        self.assertEqual(["accept: no_sandbox" in finding["advice"] for finding in self.table["findings"]], [True])
+        self.assertEqual(self.drill.objectives["RTO"]["result"], "unknown")
+        self.check_advice()
 
     def test_the_user_may_accept_that(self):
         self.wrapper = self.place.without_namespaces()
@@ -168,26 +167,27 @@ class Sandbox(Case):
         connect = [sys.executable, "-S", "-c", f"import socket; socket.socket().connect_ex({idle.getsockname()}); "
                                                f"socket.create_connection(('localhost', {port}))"]
         for more in {"command": connect}, {"setup": connect}:
-            report = self.service(ERROR, "crash", "GET /put/orders", top={"allow_port": "cache:6379"}, **more)["crash"]
-            line = notes.one(report, "refused_ports", ports=[str(port)])["line"]
+            self.service(HARNESS, "crash", "GET /put/orders", top={"allow_port": "cache:6379"}, **more)
+            line = notes.one(self.drill.report(), "refused_ports", ports=[str(port)])["line"]
             self.assertEqual(line, f"allow_port: [cache:6379, {port}]")
-            self.assertIn(line, " ".join(self.output.split()))
+            self.assertIn(line, " ".join(self.drill.printed.split()))
         report = self.service(PASS, "crash", "GET /put/orders", top={"allow_port": port}, setup=connect)["crash"]
         notes.none(report, "refused_ports")
 
     def test_a_program_that_needs_an_endpoint_learns_of_the_sandbox(self):
-        report = self.service(ERROR, "crash", "GET /", command="echo ${AWS_ENDPOINT_URL_DYNAMODB:?}")["crash"]
-        self.assertIn(notes.one(report, "sandbox_unused")["text"], " ".join(self.table["setup"]))
+        report = self.service(HARNESS, "crash", "GET /", command="echo ${AWS_ENDPOINT_URL_DYNAMODB:?}")["crash"]
+        self.assertIn(notes.one(report, "sandbox_unused")["text"], " ".join(self.drill.table["setup"]))
 
 
 class Capacity(Case):
     def test_a_load_above_the_capacity_stops_the_drill(self):
-        reports = self.service(ERROR, "crash,hang,dns,slow", "GET /put/orders", template=provisioned(3), before="2s")
-        self.assertFalse(any(row["began"] for row in self.rows.values()))
+        reports = self.service(HARNESS, "crash,hang,dns,slow", "GET /put/orders", template=provisioned(3), before="2s")
+        self.assertFalse(any(row["began"] for row in self.drill.rows.values()))
         notes.one(reports["crash"], "over_capacity")
         note = notes.one(reports["crash"], "early_throttling", table="orders", region=USA, kind="writes")
-        self.assertAlmostEqual(note["rate"], 50, delta=15)
-        self.assertIn(note["text"], self.table["setup"])
+        starts = [line["start_ns"] / 1e9 for line in json_lines(self.drill.run() / "operations.ndjson")[:-1]]
+        self.assertAlmostEqual(note["rate"] * (max(starts) - min(starts)) / len(starts), 1, delta=0.3)
+        self.assertIn(note["text"], self.drill.table["setup"])
 
     def test_a_small_standby_misses_the_rto(self):
         template = provisioned(100, standby={"ReadProvisionedThroughputSettings": {"ReadCapacityUnits": 1}})
@@ -198,10 +198,10 @@ class Capacity(Case):
     def test_the_set_up_replicates_unthrottled_and_the_load_lags(self):
         """The seed would take 15 s of the table's capacity, which would show in the median lag."""
         seed = PROGRAM[:PROGRAM.index("while True")] + f"assert all(put({USA!r}) for _ in range(1500))"
-        report = self.drill(PASS, "crash", template=provisioned(100), setup=[sys.executable, "-S", "-c", seed, "door"],
-                            exec=[sys.executable, "-S", "-c", PROGRAM, "door"])["crash"]
+        report = self.reports(PASS, "crash", setup=[sys.executable, "-S", "-c", seed, "door"],
+                              exec=[sys.executable, "-S", "-c", PROGRAM, "door"], template=provisioned(100))["crash"]
         self.assertLess(notes.one(report, "assumed")["median_lag"], 5)
-        self.assertGreater(self.rows["crash"]["figures"]["stranded_seconds"], 0.1)
+        self.assertGreater(self.drill.rows["crash"]["figures"]["stranded_seconds"], 0.1)
 
     def test_units_that_the_template_leaves_out_throttle_nothing(self):
         self.service(PASS, "crash", "GET /get/any", template=provisioned(1))

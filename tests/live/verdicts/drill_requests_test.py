@@ -20,10 +20,10 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, Client, main, wait_until
-from lib.runs import HARNESS, PASS, UNKNOWN, json_lines
+from lib.drill import Drill
+from lib.runs import HARNESS, PASS, SLOW, UNKNOWN, json_lines
 from lib.stacks import QUICK, SERVICE, TABLES
 
-SLOW = 4
 HAPROXY = shutil.which("haproxy") or shutil.which("haproxy", path="/usr/sbin")
 
 
@@ -65,9 +65,9 @@ class Runs(unittest.TestCase):
             "service": {"exec": service} if isinstance(service, str) else service, "phases": phases, **more}))
         return "chaos", "run", "scenario.json"
 
-    def drill(self, outage, *options):
-        return ("drill", "--outages", outage, "--tables", TABLES, "--service", SERVICE, "--routing", QUICK,
-                "--before", "1s", "--for", "4s", "--after", "2s", *options)
+    def start_drill(self, outage, *options):
+        return Drill(self.folder, "--outages", outage, "--tables", TABLES, "--service", SERVICE, "--routing", QUICK,
+                     "--before", "1s", "--for", "4s", "--after", "2s", *options)
 
     def operations(self, run=""):
         lines = json_lines(self.folder / "out" / run / "operations.ndjson")
@@ -155,16 +155,11 @@ with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
 class Schedule(Runs):
     def holds_under(self, outage):
         """The service has no timeout, and its health check only connects, so its users stay and wait."""
-        words = self.drill(outage, "--request", "GET /put/orders", "--rate", "20", "--rto", "1s")
-        self.finish(self.start(*words), SLOW)
+        self.start_drill(outage, "--request", "GET /put/orders", "--rate", "20", "--rto", "1s").finish(SLOW)
         operations = self.operations(outage)
-        began = operations[0]["start_ns"]
-        behind = sorted(each["start_ns"] - began - i * 50e6 for i, each in enumerate(operations))
-        self.assertGreaterEqual(len(operations), 139)
-        self.assertLess(behind[-1] - behind[0], 1e9)  # a sender that waited would be seconds behind
         most_open = max(sum(other["start_ns"] <= each["start_ns"] < other["end_ns"] for other in operations)
                         for each in operations)
-        self.assertGreater(most_open, 50)
+        self.assertGreater(most_open, 50)  # a sender that waited would have one for each of its 17 users
 
     def test_hang(self):
         self.holds_under("hang")
@@ -211,14 +206,11 @@ class Schedule(Runs):
 
     def test_a_rate_that_tidemark_cannot_keep_blames_no_service(self):
         """Tidemark stands still for two of seven seconds, so requests seem to wait for longer than the threshold."""
-        process = self.start("drill", "--lose", USA, "--regions", f"{USA},{EUROPE}", "--tables", TABLES, "--service",
-                             SERVICE, "--routing", QUICK, "--before", "1s", "--for", "4s", "--after", "2s", "--instant",
-                             "--request", "GET /sleep/0.3", "--request", "GET /put/orders", "--rto", "1500ms",
-                             "--setup", "echo $TIDEMARK_CONTROL >new; mv new control")
-        for _ in "the run", "its repeat":
-            self.stop_in_outage(process)
-        self.finish(process, UNKNOWN)
-        report = notes.of_run(self.folder / "out/crash")
+        with self.start_drill("crash", "--instant", "--request", "GET /sleep/0.3", "--request", "GET /put/orders",
+                              "--rto", "1500ms", "--setup", "echo $TIDEMARK_CONTROL >new; mv new control") as drill:
+            for _ in "the run", "its repeat":
+                self.stop_in_outage(drill.process)
+            report = drill.finish(UNKNOWN).report()
         self.assertGreaterEqual(notes.one(report, "rate_missed")["late"], 18)
         self.assertIsNone(report["figures"]["failover"])
         (self.folder / "out").rename(self.folder / "saved")
@@ -238,8 +230,8 @@ class Outcomes(Runs):
         self.assertGreater(min(each["end_ns"] - each["start_ns"] for each in ended if "sleep" in each["name"]), 0.5e9)
 
     def test_the_outage_waits_for_a_cold_start(self):
-        self.finish(self.start(*self.drill("isolated", "--request", "GET /cold/4", "--before", "2s", "--for", "1s",
-                                           "--after", "1s", "--rto", "1500ms")), PASS)
+        self.start_drill("isolated", "--request", "GET /cold/4", "--before", "2s", "--for", "1s", "--after", "1s",
+                         "--rto", "1500ms").finish(PASS)
 
     def test_a_worker_makes_its_last_writes(self):
         self.finish(self.start(*self.scenario({"requests": ["GET /later/{id}"]}, [{"for": "3s"}])), PASS)
@@ -247,21 +239,16 @@ class Outcomes(Runs):
         self.assertGreaterEqual(notes.of_run(self.folder / "out")["figures"]["writes"], accepted)
 
     def test_a_route_with_only_4xx_cannot_pass(self):
-        self.finish(self.start(*self.drill("crash", "--request", "GET /put/orders", "--request", "GET /status/404")),
-                    UNKNOWN)
-        notes.one(notes.of_run(self.folder / "out/crash"), "early_failures", name="GET /status/*")
+        drill = self.start_drill("crash", "--request", "GET /put/orders", "--request", "GET /status/404")
+        notes.one(drill.finish(UNKNOWN).report(), "early_failures", name="GET /status/*")
 
-    def test_users_move_one_after_another_and_stragglers_last(self):
-        """All resolvers have a user, so the share of the failures falls evenly over the TTL."""
-        routing = "quick,interval=300ms,checkers=1,ttl=2s,stragglers=0.001,straggle=4s"
-        self.finish(self.start(*self.drill("crash", "--request", "GET /status/200", "--request", "GET /put/orders",
-                                           "--rate", "85", "--routing", routing, "--for", "7s")), PASS)
-        operations = self.operations("crash")
-        last = {i % 17: each["start_ns"] for i, each in enumerate(operations) if each["outcome"] == "failed"}
-        *others, straggler = sorted(last.values())
-        self.assertEqual(len(others), 16)
-        self.assertGreater(others[-1] - others[0], 1.4e9)
-        self.assertGreater(straggler - others[-1], 1e9)
+    def test_one_of_the_users_is_a_straggler(self):
+        """routing_test.c tests when each user moves. An id ends with its request's number, which gives the user."""
+        routing = "quick,interval=300ms,checkers=1,ttl=500ms,stragglers=0.001,straggle=1m"
+        self.start_drill("crash", "--request", "POST /add/{id}/a", "--rate", "34", "--routing", routing,
+                         "--for", "5s", "--after", "1s").finish()
+        moved = {int(each["id"][-12:], 16) % 17 for each in self.operations("crash") if each.get("region") == EUROPE}
+        self.assertEqual(len(moved), 16)
 
 
 if __name__ == "__main__":

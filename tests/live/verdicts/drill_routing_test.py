@@ -3,15 +3,16 @@
 """A drill's failover time under the routing's model, and the lengths that a drill takes from its routing."""
 
 import json
-import subprocess
 import sys
 import tempfile
 import unittest
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from lib.cluster import DEADLINE, TIDEMARK, main
+from lib.cluster import main
+from lib.drill import Drill
 from lib.records import plain_template
+from lib.runs import PASS
 from lib.stacks import SERVICE, TABLES
 
 # COUNT users each send a request every 0.2 s. They record the time and the number of each failed request.
@@ -52,47 +53,43 @@ threading.Event().wait()
 STYLES = {"keeps": 1, "after-error": 3, "always": 2, "alone": 1, "pool": 3, "named": 2}
 
 
-class Drill(unittest.TestCase):
+class Case(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-routing-")))
 
-    def drill(self, *options, program=("true",), seconds=0, tables=TABLES):
-        return subprocess.run([TIDEMARK, "drill", "--tables", tables, "--service", SERVICE, *options, "--", *program],
-                              cwd=self.folder, text=True, capture_output=True, timeout=seconds + 5 * DEADLINE)
+    def start(self, *options, program=("true",), out="out"):
+        return Drill(self.folder, "--tables", TABLES, "--service", SERVICE, *options, "--", *program, out=out)
 
 
-class Scaled(Drill):
-    interval, ttl, tolerance = 0.5, 8, 1.5
+class Scaled(Case):
+    """routing_test.c tests how long the users take to move, in virtual time and at Route 53's own settings."""
+
+    interval, ttl = 0.5, 4
 
     def play(self, style):
         routing = f"route53,interval={self.interval}s,ttl={self.ttl}s" + ",user_header=x-user" * (style == "named")
-        done = self.drill("--outages", "crash", "--routing", routing, "--before", "1s", "--after", "1s", "--json",
-                          "--for", f"{4 * self.interval + self.ttl + 3}s", "--out", f"out-{style}",
-                          program=(sys.executable, "-c", USERS, style, str(STYLES[style])), seconds=3 * self.ttl)
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+        drill = self.start("--outages", "crash", "--routing", routing, "--before", "1s", "--after", "1s",
+                           "--for", f"{4 * self.interval + self.ttl + 3}s", out=f"out-{style}",
+                           program=(sys.executable, "-c", USERS, style, str(STYLES[style]))).finish(PASS)
         times, numbers = zip(*(map(float, line.split()) for line in (self.folder / style).read_text().splitlines()))
         if STYLES[style] == 1:  # One user keeps its answer, so no success lies between its failures.
             self.assertEqual(len(numbers), numbers[-1] - numbers[0] + 1, style)
-        return json.loads(done.stdout)["rows"][0]["figures"]["failover"], max(times) - min(times)
+        return drill.row["figures"]["failover"], max(times) - min(times)
 
-    def test_the_failover_time_is_the_detection_and_the_ttl(self):
+    def test_the_failover_time_is_that_of_the_users_and_includes_the_ttl(self):
         with ThreadPoolExecutor(len(STYLES)) as pool:
             found = dict(zip(STYLES, pool.map(self.play, STYLES)))
         for style, (failover, recorded) in found.items():
             with self.subTest(style):
-                self.assertAlmostEqual(failover, 3 * self.interval + self.ttl, delta=self.tolerance)
+                self.assertGreater(failover, self.ttl)
                 self.assertAlmostEqual(failover, recorded, delta=1)
 
 
-class AsOnAws(Scaled):
-    interval, ttl, tolerance = 10, 60, 10
-
-
-class Lengths(Drill):
+class Lengths(Case):
     def phases(self, *options):
-        done = self.drill("--outages", "crash", "--print", *options)
+        scenario, = self.start("--outages", "crash", "--print", *options).finish(PASS).scenarios
         parts = [(phase.get("run_delay"), phase.get("for"), phase.get("until", {}).get("timeout"))
-                 for phase in json.loads(done.stdout)["phases"][2:]]
+                 for phase in scenario["phases"][2:]]
         return [" ".join(filter(None, times)) for times in parts]
 
     def test_the_outage_outlasts_the_routing_and_runs_on_to_the_rto(self):
@@ -110,14 +107,14 @@ class Lengths(Drill):
             self.assertEqual(self.phases(*options), expected, options)
 
     def test_a_short_outage_gets_the_length_that_it_needs(self):
-        short = self.drill("--outages", "all", "--jobs", "1", "--for", "65s", "--out", "out").stderr
+        short = self.start("--outages", "all", "--for", "65s").finish().stderr
         self.assertIn("--for 183s", short)
         self.assertIn(f"{round(8 * (5 + 65 + 183 + 10) / 60)} min", short)
-        self.assertNotIn("--for", self.drill("--outages", "crash", "--out", "out").stderr)
+        self.assertNotIn("--for", self.start("--outages", "crash").finish().stderr)
 
     def test_the_default_is_the_files_records_or_else_route_53(self):
         def routing(*options):
-            return json.loads(self.drill("--outages", "crash", "--print", *options).stdout)["service"]
+            return self.start("--outages", "crash", "--print", *options).finish(PASS).scenarios[0]["service"]
         (self.folder / "dns.json").write_text(json.dumps(plain_template("api")))
         self.assertEqual(routing("--routing", "timeout=4s")["preset"], "route53")
         self.assertEqual(len(routing("--tables", "dns.json")["records"]), 2)

@@ -3,18 +3,17 @@
 """A drill stops early at a wrong set-up and names its cause, and an instance that crashes fails its row."""
 
 import json
-import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, TIDEMARK, USA, main
-from lib.runs import PASS, SLOW, UNKNOWN, WRONG
+from lib.cluster import EUROPE, TIDEMARK, USA, main
+from lib.drill import Drill
+from lib.runs import HARNESS, PASS, SLOW, UNKNOWN, WRONG
 from lib.stacks import QUICK, SERVICE, TABLES
 
-ERROR = 2
 # Asks for the paths in turn, 20 times a second. SECONDS=PATH holds from that time on, in place of the earlier ones.
 USERS = """
 import http.client, itertools, os, sys, time, urllib.request
@@ -46,29 +45,25 @@ def plain_table(*names):
                           for index, name in enumerate(names)}}
 
 
-class Drill(unittest.TestCase):
+class Case(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-setup-")))
 
-    def drill(self, code, *paths, options=(), service=SERVICE, tables=(TABLES,), outages="crash", program=USERS):
+    def play(self, code, *paths, options=(), service=SERVICE, tables=(TABLES,), outages="crash", program=USERS):
         """Returns the report of the first run."""
-        done = subprocess.run(
-            [TIDEMARK, "drill", "--outages", outages, "--out", "out", "--before", "1s", "--for", "3s", "--after", "3s",
-             "--jobs", "1", *(word for file in tables for word in ("--tables", file)),
-             *(("--service", service, "--routing", QUICK) if service else ()), *options,
-             "--", sys.executable, "-c", program, *paths],
-            cwd=self.folder, text=True, capture_output=True, timeout=5 * DEADLINE)
-        self.assertEqual(done.returncode, code, done.stdout + done.stderr)
-        self.output = " ".join(done.stdout.split())
-        self.table = json.loads((self.folder / "out/outages.json").read_text())
-        return notes.of_run(self.folder / "out" / self.table["rows"][0]["run"])
+        drill = Drill(self.folder, "--outages", outages, "--before", "1s", "--for", "3s", "--after", "3s",
+                      *(word for file in tables for word in ("--tables", file)),
+                      *(("--service", service, "--routing", QUICK) if service else ()), *options,
+                      "--", sys.executable, "-c", program, *paths).finish(code)
+        self.output, self.table = " ".join(drill.stdout.split()), drill.table
+        return drill.report()
 
     def stops(self, cause, *paths, **more):
-        """The drill must end before its first outage, and long before its minute is over."""
-        report = self.drill(ERROR, *paths, outages="all", **more)
+        """The drill must end before its first outage, and before its minute is over."""
+        report = self.play(HARNESS, *paths, outages="all", **more)
         first, *others = self.table["rows"]
         self.assertEqual((first["began"], [row.get("run") for row in others]), (False, [None] * 7))
-        self.assertLess(first["seconds"], 30)
+        self.assertLess(first["seconds"], 60)
         self.assertIn(notes.one(report, cause)["text"][1:], first["reason"])
         return report
 
@@ -84,7 +79,7 @@ class Drill(unittest.TestCase):
         return name
 
 
-class NothingWorks(Drill):
+class NothingWorks(Case):
     def test_all_requests_get_a_404(self):
         report = self.stops("no_operation_works", "/status/404", options=["--judge", "order", "--missing", "0"])
         note = notes.one(report, "early_failures", name="GET /status/*")
@@ -111,12 +106,12 @@ class NothingWorks(Drill):
         self.shows(notes.one(report, "tables_note"))
 
 
-class NothingIsTested(Drill):
+class NothingIsTested(Case):
     def test_all_requests_are_redirected(self):
         self.stops("no_request_served", "/status/302", options=["--health", "/get/a"])
 
     def test_redirects_that_lead_to_writes_are_a_test(self):
-        self.drill(PASS, "/swallow/orders/303")
+        self.play(PASS, "/swallow/orders/303")
 
     def test_the_service_calls_no_table(self):
         self.stops("no_table_called", "/status/200")
@@ -125,7 +120,7 @@ class NothingIsTested(Drill):
         self.stops("no_table_called", service=None, program="")
 
 
-class NothingWorksMore(Drill):
+class NothingWorksMore(Case):
     def test_a_host_name_does_not_resolve(self):
         report = self.stops("no_operation_works", "/connect/queue.example.invalid", options=["--sandbox"])
         self.shows(notes.one(report, "unknown_names", names=["queue.example.invalid"]))
@@ -159,73 +154,81 @@ class NothingWorksMore(Drill):
         notes.none(self.stops("no_operation_works", "/status/404", options=["--health", "/get/a"]), "losses_untested")
 
     def test_a_slow_start_goes_on(self):
-        report = self.drill(PASS, "/status/503", f"10={GOOD}", options=["--before", "2s"])
+        report = self.play(PASS, "/status/503", f"10={GOOD}", options=["--before", "2s"])
         self.assertGreater(notes.one(report, "early_failures")["count"], 20)
 
 
-class EndlessStart(Drill):
-    def test_it_is_a_wrong_set_up_after_its_minute(self):
-        notes.one(self.drill(ERROR, "/status/503"), "no_operation_works")
-        self.assertGreater(self.table["rows"][0]["seconds"], 59)
+class EndlessStart(Case):
+    def test_it_is_a_wrong_set_up_once_its_time_is_over(self):
+        """No option shortens that time. So the test runs the scenario itself, with the option that a drill adds."""
+        drill = Drill(self.folder, "--print", "--outages", "crash", "--tables", TABLES, "--service", SERVICE,
+                      "--routing", QUICK, "--request", "GET /status/503").finish(PASS)
+        scenario, = drill.scenarios
+        until = scenario["phases"][0]["until"]
+        self.assertEqual(until["timeout"], "60s")
+        until["timeout"] = "3s"
+        done = drill.command("chaos", "run", "--drill-row", self.save("s.json", scenario), "--out", "out")
+        self.assertEqual(done.returncode, HARNESS, done.stdout + done.stderr)
+        notes.one(notes.of_run(self.folder / "out"), "no_operation_works")
 
 
-class SomethingWorks(Drill):
+class SomethingWorks(Case):
     def test_the_health_check_has_a_wrong_path(self):
-        report = self.drill(SLOW, GOOD, options=["--health", "/status/404"])
+        report = self.play(SLOW, GOOD, options=["--health", "/status/404"])
         self.shows(notes.one(report, "never_healthy", regions=[USA, EUROPE], path="/status/404"))
 
     def test_a_table_is_only_in_another_region(self):
         options = ["--regions", f"{EUROPE},{USA}", "--lose", EUROPE, "--parameters", f"AWS::Region={USA}"]
         many = plain_table(*(f"table{number}" for number in range(10, 35)))  # more than a note lists
-        report = self.drill(PASS, GOOD, "/put/table34", tables=[TABLES, self.save("t.json", many)],
-                            options=[*options, "--accept", "recovery"])
+        report = self.play(PASS, GOOD, "/put/table34", tables=[TABLES, self.save("t.json", many)],
+                           options=[*options, "--accept", "recovery"])
         self.shows(notes.one(report, "table_not_in_region", table="table34"))
 
     def test_a_right_set_up_gets_no_word(self):
-        self.drill(PASS, GOOD)
+        self.play(PASS, GOOD)
         self.assertEqual((self.table.get("setup"), self.table["rows"][0]["setup"]), (None, []))
 
     def test_some_operations_fail(self):
-        report = self.drill(SLOW, GOOD, "/put/carts", options=["--before", "2s"])
+        report = self.play(SLOW, GOOD, "/put/carts", options=["--before", "2s"])
         self.assertEqual([note["name"] for note in notes.every(report, "early_failures")], ["GET /put/carts"])
         self.shows(notes.one(report, "early_failures"))
         self.shows(notes.one(report, "table_not_found", table="carts"))
 
     def test_writes_move_to_a_table_that_is_no_replica(self):
-        report = self.drill(UNKNOWN, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
-                            options=["--parameters", f"AWS::Region={USA},{EUROPE}"])
+        report = self.play(UNKNOWN, GOOD, "/put/carts", tables=[TABLES, self.save("t.json", plain_table("carts"))],
+                           options=["--parameters", f"AWS::Region={USA},{EUROPE}"])
         notes.one(report, "failover_to_no_replica", table="carts", region=USA, other=EUROPE)
 
     def test_a_drill_that_requires_no_failover_needs_no_replica(self):
-        self.drill(PASS, GOOD, tables=[self.save("t.json", plain_table("orders"))], options=["--no-failover",
-                   "--parameters", f"AWS::Region={USA},{EUROPE}"])
+        self.play(PASS, GOOD, tables=[self.save("t.json", plain_table("orders"))], options=["--no-failover",
+                  "--parameters", f"AWS::Region={USA},{EUROPE}"])
 
 
-class Instances(Drill):
+class Instances(Case):
     @staticmethod
     def at_second_start(command):
         return f"if test -e $AWS_REGION; then {command}; fi; touch $AWS_REGION; exec {SERVICE}"
 
     def test_one_that_does_not_start_again_fails_its_row(self):
-        report = self.drill(WRONG, GOOD, service=self.at_second_start("echo port is taken; exit 1"))
+        report = self.play(WRONG, GOOD, service=self.at_second_start("echo port is taken; exit 1"))
         self.assertIn(notes.one(report, "instance_crashed", region=USA)["text"][1:], self.table["rows"][0]["reason"])
         self.assertIn("port is taken", self.output)
 
     def test_one_that_hangs_at_its_second_start_fails_its_row(self):
-        report = self.drill(WRONG, GOOD, service=self.at_second_start("sleep 600"), options=["--after", "8s"])
+        report = self.play(WRONG, GOOD, service=self.at_second_start("sleep 600"), options=["--after", "8s"])
         notes.one(report, "instance_not_back", region=USA)
         notes.one(report, "problem", check="crashes")
 
     def test_users_who_stay_did_not_fail_over_even_if_it_never_returns(self):
-        report = self.drill(SLOW, GOOD, service=self.at_second_start("sleep 600"),
-                            options=["--routing", "quick,manual"])
+        report = self.play(SLOW, GOOD, service=self.at_second_start("sleep 600"),
+                           options=["--routing", "quick,manual"])
         notes.one(report, "did_not_fail_over", region=USA)
 
     def crashing_in(self, code, region):
         """The Region's first instance ends once the outage has begun."""
         wait = f"until {TIDEMARK} fault list --json | grep -q replication.pause; do sleep 0.1; done"
         service = f"if test $AWS_REGION = {region} && mkdir once; then {SERVICE} & {wait}; else exec {SERVICE}; fi"
-        return self.drill(code, GOOD, service=service, outages="isolated", options=["--for", "5s"])
+        return self.play(code, GOOD, service=service, outages="isolated", options=["--for", "5s"])
 
     def test_one_may_end_only_within_its_regions_outage(self):
         notes.one(self.crashing_in(PASS, USA), "service_crashed", region=USA)

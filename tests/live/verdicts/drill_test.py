@@ -15,14 +15,15 @@ from unittest import mock
 
 from lib import notes
 from lib.cluster import DEADLINE, ROOT, TIDEMARK, Cluster, main
+from lib.drill import Drill
 from lib.refusals import expect_refusal
-from lib.runs import json_lines
+from lib.runs import PASS, json_lines
 
 USA, EUROPE = "us-east-1", "eu-west-1"
 SETTINGS = {"regions": [USA, EUROPE], "durability": "os",
             "homes": {"orders": {"rules": [f"PK=CUST#eu-*:{EUROPE}", USA], "settle": "1h"}}}
-DRILL = ["drill", "--cluster", "homes.yaml", "--lose", EUROPE, "--before", "200ms", "--for", "1500ms",
-         "--after", "10m", "--instant"]
+OUTAGE = ("--cluster", "homes.yaml", "--lose", EUROPE, "--before", "200ms", "--for", "1500ms", "--after", "10m",
+          "--instant")
 # The service ends once its orders have left Europe and come back. Nothing leaves Europe before the loss, so the stray
 # that is made there is on the lost disk only.
 SERVICE = f"""
@@ -81,14 +82,21 @@ class Drills(unittest.TestCase):
         self.assertNotIn("Sanitizer", done.stderr)
         return done.stdout + done.stderr
 
-    def play(self, code, command, *program):
-        """A recheck must give the same verdict and figures. `self.report` is the text that it prints."""
-        printed = self.tidemark(code, *command, "--out", "out", *program)
+    def play(self, code, *words):
+        return self.recheck(code, Drill(self.folder, *OUTAGE, *words).finish(code).printed, wrong="failed")
+
+    def print(self, *words):
+        return Drill(self.folder, *OUTAGE, "--print", *words).finish(PASS).stdout
+
+    def run_scenario(self, code, file):
+        self.recheck(code, self.tidemark(code, "chaos", "run", file, "--out", "out"))
+
+    def recheck(self, code, printed, wrong="wrong"):
+        """A recheck must give the same verdict and figures. `self.report` is the text that it prints.
+        `wrong` is the word that the first command has printed for exit code 1."""
         self.out, = (path.parent for path in self.folder.glob("out/**/events.ndjson"))
         self.report = self.tidemark(code, "chaos", "recheck", self.out, "--out", "again")
-        result = re.match(r"\w+: ([\w ]+): ", self.report)[1]
-        if command[0] == "drill" and result == "wrong":
-            result = "failed"  # the word of the drill's table
+        result = re.match(r"\w+: ([\w ]+): ", self.report)[1].replace("wrong", wrong)
         self.assertRegex(printed, rf"\n\w+: {result}: ")
         self.told = notes.of_run(self.out)
         self.assertEqual(notes.of_run(self.folder / "again"), self.told)
@@ -105,7 +113,7 @@ class Drills(unittest.TestCase):
         return "s.yaml"
 
     def test_a_lost_disk_is_told_as_the_program_saw_it(self):
-        printed = self.play(1, [*DRILL, "--disk"], "--", *PYTHON, "service.py", "strays", "sessions")
+        printed = self.play(1, "--disk", "--", *PYTHON, "service.py", "strays", "sessions")
         *writes, kept = json_lines(self.out / "exec.log")
         figures, homes = self.told["figures"], self.told["homes"]
         self.assertEqual((figures["strays"], homes["exact"]), (2, True))
@@ -140,8 +148,8 @@ class Drills(unittest.TestCase):
         self.assertRegex(printed, "--after 10m .*`settle`.* orders .*3600")
 
     def test_without_a_lost_disk_writes_are_delayed(self):
-        printed = self.play(0, [*DRILL, "--before", "500ms", "--after", "1h"], "--", *PYTHON, "service.py", "again")
-        self.assertNotIn("`settle`", printed)
+        printed = self.play(0, "--before", "500ms", "--after", "1h", "--", *PYTHON, "service.py", "again")
+        self.assertNotRegex(printed, "--after 1h .*`settle`")
         writes = [write for write in json_lines(self.out / "exec.log")[:-1] if "eu-" in write["key"]]
         places = [write["region"] for write in writes]
         lost_at = self.events("run")[0]["began_wall_ms"] / 1e3 + notes.one(self.told, "fault")["at_ns"] / 1e9
@@ -152,18 +160,18 @@ class Drills(unittest.TestCase):
         notes.one(self.told, "checks_passed")  # that write was stranded
 
     def test_missing_limits_overwritten_writes_too(self):
-        words = [*DRILL, "--before", "500ms", "--after", "1h", "--mode", "observe", "--rpo", "0", "--missing", "0"]
-        self.play(1, words, "--", *PYTHON, "service.py", "again")
+        words = ["--before", "500ms", "--after", "1h", "--mode", "observe", "--rpo", "0", "--missing", "0"]
+        self.play(1, *words, "--", *PYTHON, "service.py", "again")
         notes.one(self.told, "limit_broken", label="--rpo 0", figure=notes.one(self.told, "delayed")["count"])
         notes.one(self.told, "limit_broken", label="--missing 0", figure=1)
 
     def test_a_correct_program_passes_the_printed_scenario(self):
         limits = ["--rpo", "9999 writes", "--takeover", "5m", "--failback", "5m"]
-        text = self.tidemark(0, *DRILL, "--disk", *limits, "--print", "--", *PYTHON, "service.py")
+        text = self.print("--disk", *limits, "--", *PYTHON, "service.py")
         self.assertEqual(set(json.loads(text)["expect"]),
                          {"checks", "rpo_count", "takeover", "failback", "failed_over", "survived"})
         (self.folder / "s.yaml").write_text(text)
-        self.play(0, ["chaos", "run", "s.yaml"])
+        self.run_scenario(0, "s.yaml")
         notes.one(self.told, "checks_passed", count=10)
         notes.none(self.told, "did_not_fail_over")
         notes.one(self.told, "home_counts", strays=0)
@@ -172,24 +180,24 @@ class Drills(unittest.TestCase):
 
     def test_a_program_without_a_failover_passes_only_on_request(self):
         program = "--", *PYTHON, "-c", STAYER, "eu"
-        self.play(3, DRILL, *program)
+        self.play(3, *program)
         notes.one(self.told, "table_stayed", region=EUROPE, table="orders")
         self.assertEqual([(row["figures"]["failed_over"], row["result"]) for row in self.told["by_table"]],
                          [(None, "unknown")])
         for code, *options in ((3,), (4, "--takeover", "1ms"), (0, "--no-failover"), (3, "--no-failover=other"),
                                (3, "--judge", "other"), (0, "--no-failover=orders", *["--no-failover=other"] * 2)):
-            (self.out / "scenario.yaml").write_text(self.tidemark(0, *DRILL, *options, "--print", *program))
+            (self.out / "scenario.yaml").write_text(self.print(*options, *program))
             self.tidemark(code, "chaos", "recheck", self.out, "--out", "again")
 
     def test_the_writes_of_another_home_are_no_failover(self):
-        self.play(3, DRILL, "--", *PYTHON, "-c", STAYER, "eu", "us")
+        self.play(3, "--", *PYTHON, "-c", STAYER, "eu", "us")
         notes.one(self.told, "home_stayed", region=EUROPE, table="orders")
 
     def test_words_stay_text_and_a_drill_without_a_write_of_the_home_is_unknown(self):
         words = ["$(false); `x`", "\"]}, 'a': #", "null", "--disk", "--", "\\n \u00e9\u2028\U0001f30a"]
         (self.folder / "idle.py").write_text(
             SERVICE.partition('link("cut")')[0] + 'put("CUST#us-1", "us"); print(json.dumps(sys.argv[1:]))')
-        self.play(3, DRILL, "--", *PYTHON, "idle.py", *words)
+        self.play(3, "--", *PYTHON, "idle.py", *words)
         notes.one(self.told, "no_home_write", regions=[EUROPE])
         self.assertNotIn("orders", notes.one(self.told, "check_unknown", check="homes")["finding"])
         self.assertEqual(json_lines(self.out / "exec.log")[-1], words)
@@ -201,13 +209,13 @@ CLIENTS[USA].create_table(TableName="orders", KeySchema=[dict(AttributeName="PK"
                           AttributeDefinitions=[dict(AttributeName="PK", AttributeType="S")],
                           BillingMode="PAY_PER_REQUEST")
 put("CUST#eu-1", "us")""")
-        self.play(3, DRILL, "--", *PYTHON, "alone.py")
+        self.play(3, "--", *PYTHON, "alone.py")
         self.assertRegex(notes.one(self.told, "check_unknown", check="homes")["finding"], f" orders .* {EUROPE}")
 
     def test_a_late_stray_makes_the_failback_a_range(self):
         (self.folder / "late.py").write_text(SERVICE.replace(
             "order_until(EUROPE)", 'order_until(EUROPE); time.sleep(0.05); put("CUST#eu-late", "us")'))
-        self.play(0, DRILL, "--", *PYTHON, "late.py")
+        self.play(0, "--", *PYTHON, "late.py")
         notes.one(self.told, "takeover", region=USA, home=EUROPE)
         self.assertIn("at_least", notes.one(self.told, "home_times")["failback"])
         self.assertEqual(notes.doubts(self.told, "failback"), ["no_failback"])
@@ -218,7 +226,7 @@ put("CUST#eu-1", "us")""")
         file = self.scenario(homes={"tidemark-chaos": {"rules": [USA]}}, expect={"strays": 0},
                              workload={"kind": "ycsb-a", "rate": "100/s", "writers": [USA]},
                              phases=[{"until": {"homes_written": [USA]}}, *[wipe, heal] * 2])
-        self.play(3, ["chaos", "run", file])
+        self.run_scenario(3, file)
         notes.one(self.told, "home_counts_missing", regions=[EUROPE])
         self.assertEqual((self.told["figures"]["strays"], self.told["bounds"]["strays"]),
                          (None, {"at_least": 0, "at_most": None}))
@@ -226,7 +234,7 @@ put("CUST#eu-1", "us")""")
     def test_strays_are_the_misrouted_writes_of_the_history(self):
         workload = {"kind": "swap-register", "rate": "400/s", "timeout": "1m", "route": "home", "misroute": "20%"}
         phases = [{"for": "500ms", "until": {"homes_written": [USA, EUROPE]}}]
-        self.play(0, ["chaos", "run", self.scenario(workload=workload, phases=phases)])
+        self.run_scenario(0, self.scenario(workload=workload, phases=phases))
         wrong = [op["region"] != (USA, EUROPE)[op["key"] % 2]
                  for op in json_lines(self.out / "history.ndjson.gz") if "written" in op]
         self.assertEqual((self.told["figures"]["strays"], self.told["homes"]["home"]),
@@ -234,7 +242,7 @@ put("CUST#eu-1", "us")""")
 
     def test_a_run_that_judged_no_write_is_unknown(self):
         file = self.scenario(homes=SETTINGS["homes"], workload={"kind": "ycsb-a", "rate": "100/s"})
-        self.play(3, ["chaos", "run", file])
+        self.run_scenario(3, file)
         self.assertEqual(notes.doubts(self.told, "strays"), ["no_home_write"])
         self.assertIsNone(self.told["figures"]["strays"])
 
@@ -249,7 +257,7 @@ put("CUST#eu-1", "us")""")
                 scenario = json.loads(self.tidemark(0, "drill", *words[3:]))
         self.assertEqual(scenario["homes"], {"orders": {"rules": ["at={region}"], "mode": "reject",
                                                         "settle": "2000ms"}})
-        self.assertIn('"mode": "forward"', self.tidemark(0, *DRILL, "--mode", "forward", "--print", "--", "true"))
+        self.assertIn('"mode": "forward"', self.print("--mode", "forward", "--", "true"))
         self.assertEqual(scenario["cluster"]["links"], {f"{USA}->{EUROPE}": {"delay": "30ms"}})
         self.assertEqual(scenario["phases"][2]["faults"], [{"at": "0s", "do": "process.kill", "region": EUROPE}])
 
@@ -277,7 +285,7 @@ put("CUST#eu-1", "us")""")
                                       ("bad_value", "--no-failover", "--no-failover=", "--", "true"),
                                       ("no_such_region", EUROPE, "--lose", "mars", "--", "true"),
                                       ("no_service", "--both-wrote", "--both-wrote", "1s", "--", "true")):
-            expect_refusal(code, subject, *DRILL, *words, cwd=self.folder)
+            expect_refusal(code, subject, "drill", *OUTAGE, *words, cwd=self.folder)
 
 
 if __name__ == "__main__":

@@ -15,11 +15,11 @@ from pathlib import Path
 
 from lib import notes
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import Drill
 from lib.refusals import refusal_of
-from lib.runs import PASS, json_lines
+from lib.runs import HARNESS, PASS, UNKNOWN, WRONG, json_lines
 
 STORE, PROGRAMS = Path(ROOT, "docs/examples/store"), Path(ROOT, "tests/live/programs")
-WRONG, SET_UP, UNKNOWN = 1, 2, 3
 SHORT = ["--routing", "interval=300ms,checkers=1,threshold=2,ttl=200ms", "--before", "2s", "--for", "5s"]
 OUTAGES = ["crash", "destroyed", "hang", "dns", "errors", "slow", "isolated", "lagging"]
 CAUSES = {"sessions": "local_state", "sessions_that_raise": "local_state", "local_status": "stale_read",
@@ -30,9 +30,13 @@ NOTE = [LOGIN, {"request": "POST /notes", "save": {"url": "header:Location"}},
         {"request": "GET {url}", "save": {"text": "notes[0].text", "stars": "notes.0.stars", "word": "word"}}]
 
 
-def maybe_charged_twice(done):
+def maybe_charged_twice(drill):
     """The outage may cut a charge off before or after its write, and the user then tries again."""
-    return {key for key, count in Counter(line["id"] for line in done.ledger["charging"]).items() if count > 1}
+    return {key for key, count in Counter(line["id"] for line in drill.ledger["charging"]).items() if count > 1}
+
+
+def play(folder, *options, outage="crash"):
+    return Drill(folder, "--outages", outage, *options).finish(timeout=20 * DEADLINE)
 
 
 class Case(unittest.TestCase):
@@ -41,80 +45,70 @@ class Case(unittest.TestCase):
         shutil.copy(STORE / "tables.yaml", folder)
         return folder
 
-    def drill(self, folder, *options, outage="crash"):
-        """Returns the process, with the outage's row and folder."""
-        done = subprocess.run([TIDEMARK, "drill", "--outages", outage, "--json", "--out", "out", *options], cwd=folder,
-                              text=True, capture_output=True, timeout=20 * DEADLINE, check=False)
-        self.assertTrue(done.stdout, done.stderr)
-        done.row, done.run = json.loads(done.stdout)["rows"][0], folder / "out" / outage
-        done.failed = {name: check["problems"] for name, check in done.row.get("checks", {}).items()
-                       if check["result"] != "passed"}
-        return done
-
 
 class Store(Case):
     def play(self, mistake, *options, outage="crash", retry="10s"):
         folder = self.new_folder()
         (folder / "tidemark.yaml").write_text((STORE / "tidemark.yaml").read_text().replace("10s", retry))
-        done = self.drill(folder, "--service", f"{PROGRAMS}/store_with_ledger.py {folder}/ledger {mistake}", *options,
-                          outage=outage)
-        done.ledger = defaultdict(list)
+        drill = play(folder, "--service", f"{PROGRAMS}/store_with_ledger.py {folder}/ledger {mistake}", *options,
+                     outage=outage)
+        drill.ledger = defaultdict(list)
         for line in json_lines(folder / "ledger"):
-            done.ledger[line["journey"]].append(line)
-        done.journeys = {row["id"]: row for row in json_lines(done.run / "journeys.ndjson") if "id" in row}
-        return done
+            drill.ledger[line["journey"]].append(line)
+        drill.journeys = {row["id"]: row for row in json_lines(drill.run() / "journeys.ndjson") if "id" in row}
+        return drill
 
-    def compare_with_ledger(self, done):
+    def compare_with_ledger(self, drill):
         """A response that the outage or the run's end has cut off is in the ledger alone."""
-        ends = {key: done.ledger[key][-1] for key, row in done.journeys.items()
+        ends = {key: drill.ledger[key][-1] for key, row in drill.journeys.items()
                 if row["outcome"] in ("ok", "rejected") or "status" in row}
         paid = {key for key, last in ends.items() if last["result"] == {"status": "paid"}}
-        self.assertEqual(paid, {key for key, row in done.journeys.items() if row["outcome"] == "ok"})
+        self.assertEqual(paid, {key for key, row in drill.journeys.items() if row["outcome"] == "ok"})
         self.assertGreater(len(paid), 30)
-        twice = {key for key in paid if len({line["result"]["id"] for line in done.ledger[key]
+        twice = {key for key in paid if len({line["result"]["id"] for line in drill.ledger[key]
                                             if line["route"] == "POST /checkout" and line["result"]}) > 1}
-        self.assertIn(sum(each["count"] for each in done.failed.get("duplicates", [])),
-                      range(len(twice), len(twice | maybe_charged_twice(done)) + 1))
-        path = done.run / "affected-operations.ndjson"
+        self.assertIn(sum(each["count"] for each in drill.problems().get("duplicates", [])),
+                      range(len(twice), len(twice | maybe_charged_twice(drill)) + 1))
+        path = drill.run() / "affected-operations.ndjson"
         stranded = {row["id"] for row in json_lines(path) if row["harm"] in ("stranded", "lost")} \
             if path.exists() else set()
         refused = {key for key, last in ends.items()
-                   if last["status"] in (401, 404) or (last["status"] == 500 and done.journeys[key].get("crosses"))}
-        self.assertEqual(len(refused - stranded), sum(each["count"] for each in done.failed.get("responses", [])))
+                   if last["status"] in (401, 404) or (last["status"] == 500 and drill.journeys[key].get("crosses"))}
+        self.assertEqual(len(refused - stranded), sum(each["count"] for each in drill.problems().get("responses", [])))
         return refused & stranded
 
     def check_correct(self, *options, **settings):
-        done = self.play("", *options, **settings)
-        self.assertEqual(done.returncode, PASS, done.stdout)
-        self.compare_with_ledger(done)
-        return done
+        drill = self.play("", *options, **settings)
+        self.assertEqual(drill.code, PASS, drill.stdout)
+        self.compare_with_ledger(drill)
+        return drill
 
     def check_mistake(self, mistake, *options, **settings):
-        done = self.play(mistake, *options, **settings)
-        self.assertEqual(done.returncode, WRONG, done.stdout)
-        self.compare_with_ledger(done)
+        drill = self.play(mistake, *options, **settings)
+        self.assertEqual(drill.code, WRONG, drill.stdout)
+        self.compare_with_ledger(drill)
         if mistake == "random_id":  # both Regions have also written the item of the idempotency key
-            self.assertEqual(set(done.failed), {"duplicates", "overwrites"}, done.stdout)
-            self.assertIn("/checkout", done.failed["overwrites"][0]["text"])  # it shows the journey
+            self.assertEqual(set(drill.problems()), {"duplicates", "overwrites"}, drill.stdout)
+            self.assertIn("/checkout", drill.problems()["overwrites"][0]["text"])  # it shows the journey
         else:
-            self.assertEqual(set(done.failed), {"responses"}, done.stdout)
-            self.assertIn(CAUSES[mistake], {each["cause"] for each in done.failed["responses"]}, done.stdout)
-        return done
+            self.assertEqual(set(drill.problems()), {"responses"}, drill.stdout)
+            self.assertIn(CAUSES[mistake], {each["cause"] for each in drill.problems()["responses"]}, drill.stdout)
+        return drill
 
 
 class Correct(Store):
     def test_it_passes_and_crosses_in_each_gap_and_for_each_retry(self):
-        done = self.check_correct(*SHORT, "--after", "8s", retry="2s")
-        ways = ["".join(line["region"][0] for line in done.ledger[key])
-                for key, row in done.journeys.items() if row.get("crosses")]
+        drill = self.check_correct(*SHORT, "--after", "8s", retry="2s")
+        ways = ["".join(line["region"][0] for line in drill.ledger[key])
+                for key, row in drill.journeys.items() if row.get("crosses")]
         self.assertEqual(sorted(ways), ["eeeu", "eeeuu", "eeuu", "euuu"], (EUROPE, USA))
-        steps = [row for row in json_lines(done.run / "operations.ndjson") if "id" in row]
+        steps = [row for row in json_lines(drill.run() / "operations.ndjson") if "id" in row]
         self.assertEqual({row["name"] for row in steps},
                          {"POST /login", "POST /carts", "POST /checkout", "GET /orders/{order}"})
-        self.assertFalse([row for row in steps if done.journeys[row["id"]].get("crosses")])
+        self.assertFalse([row for row in steps if drill.journeys[row["id"]].get("crosses")])
         self.assertEqual(len({(row["id"], row["name"]) for row in steps}), len(steps))
         self.assertGreater(max(row["end_ns"] - row["start_ns"] for row in steps), 5e8)  # a retry
-        report = notes.of_run(done.run)
+        report = drill.report()
         notes.one(report, "operations_checked")
         self.assertLess(report["figures"]["both_wrote"], 1)  # the crossings write in Europe for longer
         self.assertNotIn("advice", notes.one(report, "overwritten_when"))  # the repeat's put is the same
@@ -122,11 +116,7 @@ class Correct(Store):
 
 class Mistakes(Store):
     def check(self, mistake):
-        done = self.check_mistake(mistake, *SHORT, "--after", "8s", retry="2s")
-        again = subprocess.run([TIDEMARK, "chaos", "recheck", done.run, "--out", done.run.parent / "again"],
-                               capture_output=True, timeout=DEADLINE, check=False)
-        self.assertEqual(again.returncode, WRONG, again)
-        self.assertEqual(*(notes.every(notes.of_run(done.run.parent / name), "problem") for name in ("crash", "again")))
+        self.check_mistake(mistake, *SHORT, "--after", "8s", retry="2s").recheck()
 
     def test_each_fails_its_check(self):
         with ThreadPoolExecutor(2) as pool:
@@ -135,28 +125,28 @@ class Mistakes(Store):
     def test_a_repeated_step_that_charges_again_is_a_duplicate(self):
         with ThreadPoolExecutor(2) as pool:
             drills = pool.map(lambda name: self.play(name, *SHORT, "--after", "8s", retry="2s"), ["adds", "charges"])
-        for done in drills:
-            problem, = done.failed["duplicates"]
+        for drill in drills:
+            problem, = (each for each in drill.problems()["duplicates"] if each["result"] == "failed")
             self.assertEqual(problem["subject"], "order")
-            self.assertIn(problem["count"], range(1, len(maybe_charged_twice(done)) + 1))
+            self.assertIn(problem["count"], range(1, len(maybe_charged_twice(drill)) + 1))
 
     def test_a_step_that_stores_nothing_is_a_drop_even_if_a_later_step_fails(self):
         with ThreadPoolExecutor(2) as pool:
             correct = pool.submit(self.play, "reserves", *SHORT, "--after", "8s", retry="2s")
-            done = self.play("swallows", *SHORT, "--after", "8s", retry="2s", outage="dns")
-        sent = {line["id"]: line["sent"] for line in done.ledger["swallowed"]}
-        dropped = {key: sent[item] for key in done.journeys for line in done.ledger[key]
+            drill = self.play("swallows", *SHORT, "--after", "8s", retry="2s", outage="dns")
+        sent = {line["id"]: line["sent"] for line in drill.ledger["swallowed"]}
+        dropped = {key: sent[item] for key in drill.journeys for line in drill.ledger[key]
                    if line["result"] and (item := line["result"].get("cart", line["result"]).get("id")) in sent}
-        self.assertGreater(sum(done.journeys[key]["outcome"] == "failed" for key in dropped), 5)
-        problem, = done.failed["drops"]
+        self.assertGreater(sum(drill.journeys[key]["outcome"] == "failed" for key in dropped), 5)
+        problem, = drill.problems()["drops"]
         # A put that was under way when the outage began has failed, but may be stored.
         self.assertIn(problem["count"], range(len(dropped) - sum(dropped.values()), len(dropped) + 1))
         self.assertIn("step 4", str([row.get("error") for row in correct.result().journeys.values()]))
-        self.assertEqual(correct.result().failed, {})
+        self.assertEqual(correct.result().problems(), {})
 
     def test_a_write_that_had_not_replicated_is_a_loss_and_no_wrong_response(self):
-        done = self.play("local_reads", *SHORT, "--after", "8s", retry="2s", outage="lagging")
-        self.assertGreater(len(self.compare_with_ledger(done)), 3)
+        drill = self.play("local_reads", *SHORT, "--after", "8s", retry="2s", outage="lagging")
+        self.assertGreater(len(self.compare_with_ledger(drill)), 3)
 
 
 class Seeds(Store):
@@ -194,14 +184,14 @@ class Forms(Case):
             {**LOGIN, "request": "POST /form text={text}&n=1", "expect": {"same": True}},
             {"request": 'POST /json/{text}/{word} {"text": "<{text}>", "all": {text}, "stars": {stars}}',
              "headers": {"X-Key": "of-the-file {word}"}, "expect": {"same": True}}], requests=["GET /ping?{id}"])
-        done = self.drill(folder, *SHORT, "--after", "7s", "--rate", "20")
-        self.assertEqual(done.returncode, PASS, done.stdout)
-        self.assertGreater(notes.one(notes.of_run(done.run), "operations_checked")["count"], 50)  # by the Location
-        self.assertIn("writes_unclaimed", done.row["not_tested"])
+        drill = play(folder, *SHORT, "--after", "7s", "--rate", "20")
+        self.assertEqual(drill.code, PASS, drill.stdout)
+        self.assertGreater(notes.one(drill.report(), "operations_checked")["count"], 50)  # by the Location
+        self.assertIn("writes_unclaimed", drill.row["not_tested"])
         for path in (folder / "out").rglob("*.*"):
             content = gzip.decompress(path.read_bytes()) if path.suffix == ".gz" else path.read_bytes()
             self.assertNotRegex(content, b"hush|of-the-file", path)
-        saved = json.loads((done.run / "scenario.yaml").read_text())  # takes the headers' values from the drill's file
+        saved = json.loads((drill.run() / "scenario.yaml").read_text())  # it names the file with the headers' values
         (folder / "again.yaml").write_text(json.dumps({**saved, "phases": [{"for": "2s"}], "expect": {}}))
         subprocess.run([TIDEMARK, "chaos", "run", "again.yaml", "--out", "again"], cwd=folder, capture_output=True,
                        timeout=2 * DEADLINE, check=True)
@@ -209,26 +199,26 @@ class Forms(Case):
                                        for row in json_lines(folder / "again/journeys.ndjson")})
 
     def test_a_move_to_the_login_page_is_a_wrong_response(self):
-        done = self.drill(self.write(NOTE, "mistake"), *SHORT, "--after", "4s")
-        self.assertEqual((done.returncode, set(done.failed)), (WRONG, {"responses"}), done.stdout)
-        self.assertEqual({(each["subject"], each["cause"]) for each in done.failed["responses"]},
+        drill = play(self.write(NOTE, "mistake"), *SHORT, "--after", "4s")
+        self.assertEqual((drill.code, set(drill.problems())), (WRONG, {"responses"}), drill.stdout)
+        self.assertEqual({(each["subject"], each["cause"]) for each in drill.problems()["responses"]},
                          {("note", "local_state")})
 
     def test_a_drill_waits_for_its_crossings_unless_it_is_told_when_to_end(self):
         steps = [LOGIN, NOTE[1], *[{"request": "GET {url}"}] * 15]
         with ThreadPoolExecutor(2) as pool:
-            cut, whole = pool.map(lambda after: self.drill(self.write(steps, rate=2), *SHORT, *after),
+            cut, whole = pool.map(lambda after: play(self.write(steps, rate=2), *SHORT, *after),
                                   (["--after", "6s"], []))
-        self.assertEqual((cut.returncode, set(cut.failed)), (UNKNOWN, {"responses"}), cut.stdout)
-        self.assertEqual(whole.returncode, PASS, whole.stdout)
+        self.assertEqual((cut.code, set(cut.problems())), (UNKNOWN, {"responses"}), cut.stdout)
+        self.assertEqual(whole.code, PASS, whole.stdout)
 
     def test_a_journey_that_fails_before_the_outage_names_its_step(self):
         def check(step, word):
-            done = self.drill(self.write([*NOTE, {"wait": "10ms"}, step], rate=2), *SHORT)
-            self.assertEqual(done.returncode, SET_UP, done.stdout)
-            why = notes.one(notes.of_run(done.run), "journey_fails")["why"]
+            drill = play(self.write([*NOTE, {"wait": "10ms"}, step], rate=2), *SHORT)
+            self.assertEqual(drill.code, HARNESS, drill.stdout)
+            why = notes.one(drill.report(), "journey_fails")["why"]
             self.assertRegex(why, f"note.* 5, {step['request']}, .*{word}")
-            self.assertNotIn("hush", done.stdout + done.stderr)
+            self.assertNotIn("hush", drill.printed)
 
         with ThreadPoolExecutor(4) as pool:
             list(pool.map(check, [{"request": "GET /absent"}, {"request": "GET /ping", "save": {"a": "b.c"}},

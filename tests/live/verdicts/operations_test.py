@@ -5,9 +5,7 @@ random_operations_test.py compares the figures with the programs' own records.""
 
 import concurrent.futures
 import json
-import os
 import shutil
-import subprocess
 import sys
 import tempfile
 import unittest
@@ -15,9 +13,10 @@ import xml.etree.ElementTree
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import BUILD, DEADLINE, EUROPE, LIVE, PROGRAMS, TIDEMARK, USA, main
+from lib.cluster import BUILD, EUROPE, LIVE, PROGRAMS, USA, main
+from lib.drill import Drill
+from lib.runs import HARNESS, PASS, SLOW, UNKNOWN
 
-PASS, ERROR, UNKNOWN, SLOW = 0, 2, 3, 4
 TABLE = {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST",
          "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
          "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
@@ -43,19 +42,12 @@ DRILLS = {  # the outage, the drill's options, and the program's
 }
 
 
-class Drill:
-    def __init__(self, folder, outage, options, words):
-        self.folder, self.run = folder, folder / "out" / outage
-        folder.mkdir()
-        (folder / "table.json").write_text(json.dumps(TABLE))
-        self.done = self.command("drill", "--outages", outage, "--tables", "table.json", "--before", "500ms", "--for",
-                                 "3s", "--after", "2s", "--out", "out", "--markdown", "out.md", *options, "--",
-                                 sys.executable, "-S", f"{PROGRAMS}/reporting_program.py", *words)
-
-    def command(self, *words):
-        return subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True, check=False,
-                              env={**os.environ, "PYTHONPATH": str(LIVE), "TIDEMARK_BUILD": BUILD},
-                              timeout=6 * DEADLINE)
+def play(folder, outage, options, words):
+    folder.mkdir()
+    (folder / "table.json").write_text(json.dumps(TABLE))
+    return Drill(folder, "--outages", outage, "--tables", "table.json", "--before", "500ms", "--for", "3s", "--after",
+                 "2s", "--markdown", "out.md", *options, "--", sys.executable, "-S", f"{PROGRAMS}/reporting_program.py",
+                 *words, env={"PYTHONPATH": str(LIVE), "TIDEMARK_BUILD": BUILD}).finish()
 
 
 class Drills(unittest.TestCase):
@@ -63,23 +55,20 @@ class Drills(unittest.TestCase):
     def setUpClass(cls):
         place = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
         with concurrent.futures.ThreadPoolExecutor(7) as pool:
-            cls.drills = dict(zip(DRILLS, pool.map(lambda name: Drill(place / name, *DRILLS[name]), DRILLS)))
+            cls.drills = dict(zip(DRILLS, pool.map(lambda name: play(place / name, *DRILLS[name]), DRILLS)))
 
     def report(self, name, code):
         """Returns the run's report, once a recheck has given the same."""
         drill = self.drills[name]
-        self.assertEqual(drill.done.returncode, code, drill.done.stdout + drill.done.stderr)
-        row, = json.loads((drill.folder / "out/outages.json").read_text())["rows"]
-        self.assertEqual("advice" in row, code != PASS, row)
-        self.assertEqual(drill.command("chaos", "recheck", drill.run, "--out", "again").returncode, code)
-        report = notes.of_run(drill.run)
-        self.assertEqual(notes.of_run(drill.folder / "again"), report)
+        self.assertEqual((drill.code, "advice" in drill.row), (code, code != PASS), drill.printed)
+        drill.recheck()
+        report = drill.report()
         notes.check_explained(report)
         return report
 
     def test_a_failover_is_judged_by_the_lines(self):
         report = self.report("moves", PASS)
-        lines = map(json.loads, (self.drills["moves"].run / "operations.log").read_text().splitlines())
+        lines = map(json.loads, (self.drills["moves"].run() / "operations.log").read_text().splitlines())
         self.assertEqual(report["figures"]["failed_operations"], sum(line.get("ok") is False for line in lines))
         self.assertEqual(report["figures"]["failed_operations"], report["operations"]["names"][0]["failed"])
         self.assertEqual((report["figures"]["failed_over"], report["operations"]["source"]), (True, "program"))
@@ -88,17 +77,17 @@ class Drills(unittest.TestCase):
 
     def test_names_and_errors_stay_text(self):
         drill = self.drills["moves"]
-        recheck = drill.command("chaos", "recheck", drill.run)
-        whole = drill.command("chaos", "run", drill.run / "scenario.yaml", "--out", "whole", "--markdown", "whole.md")
-        name, = notes.of_run(drill.run)["operations"]["names"]
+        recheck = drill.command("chaos", "recheck", drill.run())
+        whole = drill.command("chaos", "run", drill.run() / "scenario.yaml", "--out", "whole", "--markdown", "whole.md")
+        name, = drill.report()["operations"]["names"]
         self.assertEqual((name["name"][:36], name["error"]), (HOSTILE[:36], name["name"]))
         self.assertIn("alert(1)", whole.stdout)
-        page, markdown = (drill.run / "report.html").read_text(), (drill.folder / "whole.md").read_text()
+        page, markdown = (drill.run() / "report.html").read_text(), (drill.folder / "whole.md").read_text()
         self.assertIn("&lt;script&gt;alert(1)", page)
         self.assertNotIn("<script>alert", page + markdown)
         self.assertNotIn("[a](b)", markdown)
         self.assertNotRegex(recheck.stdout + whole.stdout + page + markdown, "[\x1b\u202e]")
-        xml.etree.ElementTree.parse(drill.run / "junit.xml")
+        xml.etree.ElementTree.parse(drill.run() / "junit.xml")
 
     def test_a_row_needs_a_recovery_even_without_a_threshold(self):
         report = self.report("stays", SLOW)
@@ -149,14 +138,14 @@ class Drills(unittest.TestCase):
 
     def test_a_recheck_needs_all_operations_of_its_own_run(self):
         drill = self.drills["reads"]
-        saved = shutil.copytree(drill.run, drill.folder / "copy") / "operations.ndjson"
+        saved = shutil.copytree(drill.run(), drill.folder / "copy") / "operations.ndjson"
         lines = saved.read_bytes().splitlines(keepends=True)
-        foreign = (self.drills["moves"].run / saved.name).read_bytes()
+        foreign = (self.drills["moves"].run() / saved.name).read_bytes()
         for content in (b"".join(lines[1:]), b"".join(lines[:-1]), foreign):
             saved.write_bytes(content)
-            self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, ERROR)
+            self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, HARNESS)
         saved.unlink()
-        self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, ERROR)
+        self.assertEqual(drill.command("chaos", "recheck", "copy").returncode, HARNESS)
 
 
 if __name__ == "__main__":

@@ -19,14 +19,14 @@ import os
 import random
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 import traceback
 from pathlib import Path
 
-from lib import notes
-from lib.cluster import BUILD, DEADLINE, LIVE, PROGRAMS, TIDEMARK
+from lib import notes, share
+from lib.cluster import BUILD, LIVE, PROGRAMS
+from lib.drill import Drill
 from lib.inheritance import TEST_NAME
 from lib.runs import json_lines
 from lib.styles_gates import FAIL, PASS, RESULTS, SERVICE, UNKNOWN, failover_bounds, outage_of, table_file
@@ -113,21 +113,17 @@ class Draw:
         return (f"TIDEMARK_BUILD={BUILD} PYTHONPATH={LIVE} {sys.executable} {__file__} --seed {self.seed} "
                 f"--trait {self.trait} --kind {self.kind} --outage {self.outage}")
 
-    def drill(self, folder):
+    def play(self, folder):
         """Runs the drill, and returns its result and its report."""
         service = {**SERVICE, "exec": "exec " + shlex.join([*PROGRAM, "serve"])}
         cluster = {"regions": [HOME, STANDBY], "durability": "os", "tables": ["table.json"],
                    **({"service": service} if self.traits.service else {})}
         for name, value in {"cluster": cluster, "table": table_file(TABLE), "traits": vars(self.traits)}.items():
             (folder / f"{name}.json").write_text(json.dumps(value))
-        done = subprocess.run(
-            [TIDEMARK, "drill", "--cluster=cluster.json", "--out=out", "--quiet", f"--outages={self.outage}",
-             f"--lose={HOME}", f"--before={self.before_ms}ms", f"--for={OUTAGE_S}s", "--after=1s",
-             f"--failover={self.threshold}s", "--accept=no_sandbox", "--", *PROGRAM],
-            cwd=folder, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
-            timeout=4 * DEADLINE, check=False)
-        assert done.returncode in RESULTS and "Sanitizer" not in done.stdout, done.stdout
-        return RESULTS[done.returncode], done.stdout
+        drill = Drill(folder, "--cluster=cluster.json", "--quiet", f"--outages={self.outage}", f"--lose={HOME}",
+                      f"--before={self.before_ms}ms", f"--for={OUTAGE_S}s", "--after=1s",
+                      f"--failover={self.threshold}s", "--accept=no_sandbox", "--", *PROGRAM).finish(*RESULTS)
+        return RESULTS[drill.code], drill.printed
 
 
 @dataclasses.dataclass
@@ -177,7 +173,7 @@ class Trial:
         self.facts = set()  # the summary counts the runs with each fact
         folder = Path(tempfile.mkdtemp(prefix="tidemark-operations-"))
         try:
-            self.judge(folder, *draw.drill(folder))
+            self.judge(folder, *draw.play(folder))
         except Exception:
             self.note("error", traceback.format_exc())
         if self.messages:
@@ -226,7 +222,7 @@ def summarize(trials):
         print(f"{count:6} {fact}")
     unknown, runs = counts["law 3: unknown"], counts["law 3: applied"]
     unjudged = len(trials) - counts["law 1: applied"] - counts["law 2: applied"]
-    holds = unknown <= UNKNOWN_SHARE_MAX * runs + (1 < runs < RUNS_FOR_STRICT_SHARE)
+    holds = unknown <= UNKNOWN_SHARE_MAX * runs + (1 < len(trials) and runs < RUNS_FOR_STRICT_SHARE)
     holds &= unjudged <= 1 + len(trials) / 2
     print(f"Law 3: {unknown} of {runs} runs were unknown ({unknown / max(1, runs):.1%}). "
           f"In {unjudged} runs the record was too close to the threshold: {'ok' if holds else 'FAILED'}")
@@ -244,7 +240,7 @@ def main():
     fixed = [getattr(options, what) for what in CHOICES]
     rows = EACH_TRAIT
     if any([options.seed, options.seeds, *fixed]):
-        rows = [((options.seed or 1) + index, *fixed) for index in range(options.seeds or 1)]
+        rows = [((options.seed or 1) + index, *fixed) for index in share.seeds(range(options.seeds or 1))]
     with concurrent.futures.ThreadPoolExecutor(options.at_once) as pool:
         trials = list(pool.map(Trial, [Draw(*row) for row in rows]))
     failures = [trial.failed for trial in trials] + [not summarize(trials)]

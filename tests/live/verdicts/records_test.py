@@ -6,7 +6,6 @@ import json
 import re
 import shlex
 import shutil
-import subprocess
 import sys
 import tempfile
 import time
@@ -15,7 +14,8 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from lib import notes
-from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.cluster import EUROPE, ROOT, USA, main
+from lib.drill import Drill
 from lib.records import EVACUATE, plain_template
 from lib.runs import PASS, SLOW
 from lib.sandbox import Workplace, guarded
@@ -60,16 +60,10 @@ class Case(unittest.TestCase):
         (self.folder / name).write_text(json.dumps(content))
         return name
 
-    def drill(self, name, *options, outage="crash", length="3s"):
-        """Returns the process, with its summary and with the report of its run."""
-        done = subprocess.run(
-            [TIDEMARK, "drill", "--outages", outage, "--before", "300ms", "--after", "1s", "--json", "--out", name,
-             *(["--for", length] if length else []), "--tables", TABLES, "--service", SERVICE, "--instant",
-             "--request", "POST /add/{id}/a", *options],
-            cwd=self.folder, text=True, capture_output=True, timeout=10 * DEADLINE, check=False)
-        self.assertIn(done.returncode, (PASS, SLOW), done.stdout + done.stderr)
-        done.summary, done.report = json.loads(done.stdout), notes.of_run(self.folder / name / outage)
-        return done
+    def play(self, name, *options, outage="crash", length="3s", codes=(PASS, SLOW)):
+        return Drill(self.folder, "--outages", outage, "--before", "300ms", "--after", "1s",
+                     *(["--for", length] if length else []), "--tables", TABLES, "--service", SERVICE, "--instant",
+                     "--request", "POST /add/{id}/a", *options, out=name).finish(*codes)
 
 
 class Miswired(Case):
@@ -85,14 +79,13 @@ class Miswired(Case):
                   miswire_template(json.loads((STACKS / "cdk.out/Dns.template.json").read_text()), mistake))
         return name
 
-    def play(self, form, label, mistake):
+    def check_one(self, form, label, mistake):
         files = self.write(form, label, mistake)
         runbook = ["--runbook-failover", f"{sys.executable} -S evacuate.py"] * (label == "control" and not mistake)
-        done = self.drill(f"out-{files}", "--tables", files, "--routing", f"{FAST},name={label}.example.com", *runbook,
-                          length="2500ms" if mistake else "4s")
-        self.assertEqual(done.returncode, SLOW if mistake else PASS, f"{files}\n{done.stdout}")
+        drill = self.play(f"out-{files}", "--tables", files, "--routing", f"{FAST},name={label}.example.com", *runbook,
+                          length="2500ms" if mistake else "4s", codes=[SLOW if mistake else PASS])
         if mistake:
-            cause = notes.one(done.report, f"cause_route_{mistake}", region=USA)
+            cause = notes.one(drill.report(), f"cause_route_{mistake}", region=USA)
             self.assertRegex(cause["record"], "(?i)europe" if mistake == "same_check" else "(?i)usa")
 
     def check(self, form):
@@ -100,7 +93,7 @@ class Miswired(Case):
         cases = [("api", "one_region"), ("api", "same_check"), ("api", "wrong_target"), ("control", "control"),
                  ("api", ""), ("control", "")]
         with ThreadPoolExecutor(3) as pool:
-            list(pool.map(lambda case: self.play(form, *case), cases))
+            list(pool.map(lambda case: self.check_one(form, *case), cases))
 
     def test_templates(self):
         self.check("template")
@@ -115,10 +108,10 @@ class Miswired(Case):
 class Checks(Case):
     def test_the_primary_records_region_fails_and_a_long_rto_adds_no_time(self):
         files = self.save("t.json", plain_template("api", EUROPE, USA))
-        done = self.drill("out", "--tables", files, "--routing", FAST, "--rto", "15m", length=None)
-        self.assertEqual([done.returncode, *(done.summary["settings"][key] for key in ("lose", "routing", "for"))],
+        drill = self.play("out", "--tables", files, "--routing", FAST, "--rto", "15m", length=None)
+        self.assertEqual([drill.code, *(drill.table["settings"][key] for key in ("lose", "routing", "for"))],
                          [PASS, EUROPE, "template", "20s"])
-        self.assertGreater(done.summary["rows"][0]["figures"]["failed_operations"], 0)
+        self.assertGreater(drill.row["figures"]["failed_operations"], 0)
 
     def test_a_light_record_without_a_check_fails(self):
         template = plain_template("api")
@@ -128,15 +121,15 @@ class Checks(Case):
         canary = records["Usaapi"] | {"Weight": 1, "SetIdentifier": "canary"}
         del canary["HealthCheckId"]
         template["Resources"]["Canary"] = {"Type": "AWS::Route53::RecordSet", "Properties": canary}
-        done = self.drill("out", "--tables", self.save("t.json", template), "--routing", FAST, "--lose", USA,
+        drill = self.play("out", "--tables", self.save("t.json", template), "--routing", FAST, "--lose", USA,
                           "--rate", "50", "--rto", "3s", length="5s")
-        self.assertRegex(notes.one(done.report, "cause_route_unchecked")["record"], "^Canary")
+        self.assertRegex(notes.one(drill.report(), "cause_route_unchecked")["record"], "^Canary")
 
     def test_a_green_check_is_told_before_the_run_ends(self):
         files = self.save("t.json", plain_template("api", ResourcePath="/status/200"))
-        done = self.drill("out", "--tables", files, "--routing", FAST, outage="errors", length="7s")
-        advice = notes.one(done.report, "cause_health_green")["advice"]
-        self.assertRegex(done.stderr, rf"0 of 1 done\] .*\berrors\b.*{re.escape(advice)}")
+        drill = self.play("out", "--tables", files, "--routing", FAST, outage="errors", length="7s")
+        advice = notes.one(drill.report(), "cause_health_green")["advice"]
+        self.assertRegex(drill.stderr, rf"0 of 1 done\] .*\berrors\b.*{re.escape(advice)}")
 
 
 class Metrics(Case):
@@ -148,12 +141,12 @@ class Metrics(Case):
                        {"id": "b", "failover": "secondary", "region": EUROPE}]
             file = self.save(f"{missing}.json", {"service": {"exec": SERVICE, "ttl": "200ms", "records": records,
                                                              "checks": [check]}})
-            return self.drill(missing, "--cluster", file, "--rate", "20", "--rto", "4s" if outage == "crash" else "2s",
-                              outage=outage, length="5s")
+            return self.play(missing, "--cluster", file, "--rate", "20", "--rto", "4s" if outage == "crash" else "2s",
+                             outage=outage, length="5s")
         with ThreadPoolExecutor() as pool:
             kept, relapsed = pool.map(play, ("breaching", "notBreaching"), ("crash", "errors"))
-        self.assertEqual(kept.returncode, PASS)
-        notes.one(relapsed.report, "cause_alarm_relapse", check="alarm")
+        self.assertEqual(kept.code, PASS)
+        notes.one(relapsed.report(), "cause_alarm_relapse", check="alarm")
 
     def test_a_check_has_its_own_host_and_search_string(self):
         template = plain_template("api", Type="HTTP_STR_MATCH", ResourcePath="/headers", SearchString=f"{EUROPE}.test")
@@ -200,7 +193,6 @@ else:
     sys.exit("no endpoint has answered")
 """
 
-
 # Each request asks this Region's STS, and then writes to the instance's own table.
 ASKS_STS = """
 import http.server, os, sys, boto3, botocore.config
@@ -224,26 +216,24 @@ class Runbook(unittest.TestCase):
         self.place.add(TABLES)
         (self.place.folder / "runbook.py").write_text(RUNBOOK)
 
-    def drill(self, name, runbook, outages="crash"):
+    def play(self, name, code, runbook, outages="crash"):
         settings = {"tables": "tables.yaml", "sandbox": True,
                     "service": {"exec": self.service, "preset": "quick", "policy": "manual", "ttl": "200ms",
                                 "checkers": 1},
                     "drill": {"requests": ["POST /add/{id}/a"], "before": "300ms", "outages": outages, **runbook}}
         (self.place.folder / f"{name}.yaml").write_text(json.dumps(settings))
-        return self.place.run("drill", "--cluster", f"{name}.yaml", "--out", name, "--instant")
+        return Drill(self.place, "--cluster", f"{name}.yaml", "--instant", out=name).finish(code)
 
     def command(self, *words):
         return shlex.join(guarded(sys.executable, "runbook.py", *words))
 
     def test_one_that_tries_arcs_endpoints_in_turn_passes(self):
-        code, output = self.drill("good", {"rto": "18s", "runbook": {
+        drill = self.play("good", PASS, {"rto": "18s", "runbook": {
             "failover": self.command("Off", EUROPE, USA, "us-west-2"), "failback": self.command("On", USA, USA),
             "delay": "2s"}, "after": "9s"})
-        self.assertEqual(code, PASS, output)
-        summary = json.loads((self.place.folder / "good/outages.json").read_text())
-        self.assertGreater(summary["rows"][0]["figures"]["failover"], 2)
-        self.assertEqual(summary["settings"]["runbook_delay"], "2s")
-        self.assertEqual(len(notes.every(notes.of_run(self.place.folder / "good/crash"), "step_ended")), 2)
+        self.assertGreater(drill.row["figures"]["failover"], 2)
+        self.assertEqual(drill.table["settings"]["runbook_delay"], "2s")
+        self.assertEqual(len(notes.every(drill.report(), "step_ended")), 2)
 
     def test_one_that_needs_the_dead_region_or_hangs_fails_with_its_output(self):
         cases = {"sts": (self.command("Off", USA, EUROPE), f"sts.{USA}.amazonaws.com"),
@@ -251,28 +241,24 @@ class Runbook(unittest.TestCase):
                  "arc": (self.command("Off", EUROPE, USA), "no endpoint has answered"),
                  "hangs": ("echo waiting for $TIDEMARK_SURVIVING_REGION; sleep 99", f"waiting for {EUROPE}")}
 
-        def play(name):
+        def check(name):
             runbook = {"failover": cases[name][0], "timeout": "1s" if name == "hangs" else "1m"}
-            return self.drill(name, {"for": "8s", "after": "1s", "runbook": runbook})
+            drill = self.play(name, SLOW, {"for": "8s", "after": "1s", "runbook": runbook})
+            self.assertIn(cases[name][1], drill.printed)
         with ThreadPoolExecutor(2) as pool:
-            for name, (code, output) in zip(cases, pool.map(play, cases), strict=True):
-                self.assertEqual(code, SLOW, output)
-                self.assertIn(cases[name][1], output)
+            list(pool.map(check, cases))
 
     def test_a_standby_that_needs_the_dead_regions_sts_fails(self):
-        def play(region):
-            return self.place.run(
-                "drill", "--outages", "crash", "--tables", "tables.yaml", "--routing", f"quick,{FAST}", "--sandbox",
-                "--service", shlex.join(guarded(sys.executable, "-c", ASKS_STS, region)), "--request", "POST /{id}",
-                "--before", "1s", "--for", "4s", "--after", "5s", "--out", f"out{region}", "--instant")
+        def check(region, code):
+            Drill(self.place, "--outages", "crash", "--tables", "tables.yaml", "--routing", f"quick,{FAST}",
+                  "--service", shlex.join(guarded(sys.executable, "-c", ASKS_STS, region)), "--request", "POST /{id}",
+                  "--before", "1s", "--for", "4s", "--after", "5s", "--sandbox", "--instant",
+                  out=f"out{region}").finish(code)
         with ThreadPoolExecutor() as pool:
-            for expected, (code, output) in zip((SLOW, PASS), pool.map(play, (USA, "")), strict=True):
-                self.assertEqual(code, expected, output)
+            list(pool.map(check, (USA, ""), (SLOW, PASS)))
 
     def test_isolated_has_no_runbook(self):
-        code, output = self.drill("out", {"for": "1s", "after": "1s", "runbook": {"failover": "false"}},
-                                  outages="isolated")
-        self.assertEqual(code, PASS, output)
+        self.play("out", PASS, {"for": "1s", "after": "1s", "runbook": {"failover": "false"}}, outages="isolated")
 
 
 if __name__ == "__main__":

@@ -12,10 +12,12 @@ import unittest
 from pathlib import Path
 
 from lib import engine, notes
-from lib.cluster import (DEADLINE, EUROPE, REGIONS, ROOT, TIDEMARK, USA, ApiError, Client, Cluster, Unknown, main,
-                         wait_until)
+from lib.cluster import (BUILD, DEADLINE, EUROPE, LIVE, REGIONS, TIDEMARK, USA, ApiError, Client, Cluster, Unknown,
+                         main, wait_until)
+from lib.drill import Drill
 
 TRUE, FALSE, REFUSED, UNKNOWN = 0, 1, 2, 3
+VARIABLES = {"PYTHONPATH": LIVE, "TIDEMARK_BUILD": BUILD}  # for a program that imports lib.cluster
 RULES = [f"pk=eu-*:{EUROPE}", f"pk=us-*:{USA}"]
 
 
@@ -327,8 +329,7 @@ class Runs(unittest.TestCase):
 
     def check(self, status, codes, out, *words):
         done = subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True, timeout=3 * DEADLINE,
-                              env={**os.environ, "PYTHONPATH": f"{ROOT}/tests/live",
-                                   "TIDEMARK_BUILD": os.path.dirname(TIDEMARK)}, check=False)
+                              env=os.environ | VARIABLES, check=False)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         self.assertEqual(causes(notes.of_run(self.folder / out)), codes)
 
@@ -345,9 +346,10 @@ class Runs(unittest.TestCase):
 
     def test_a_drill(self):
         self.write("homes.json", {"regions": [USA, EUROPE], "homes": {"orders": {"rules": RULES, "settle": "1s"}}})
-        self.check(TRUE, [], "out/crash", "drill", "--tables", "tables.json", "--cluster", "homes.json", "--routed",
-                   "--lose", USA, "--before", "300ms", "--for", "300ms", "--after", "3s", "--instant", "--out", "out",
-                   "--", sys.executable, "program.py", "us-1", "eu-1")
+        drill = Drill(self.folder, "--tables", "tables.json", "--cluster", "homes.json", "--routed", "--lose", USA,
+                      "--before", "300ms", "--for", "300ms", "--after", "3s", "--instant", "--", sys.executable,
+                      "program.py", "us-1", "eu-1", env=VARIABLES)
+        self.assertEqual(causes(drill.finish(TRUE).report()), [])
 
 
 if __name__ == "__main__":

@@ -14,7 +14,8 @@ import time
 import unittest
 from pathlib import Path
 
-from lib.cluster import ROOT, TIDEMARK, USA, main
+from lib.cluster import ROOT, USA, main
+from lib.drill import Drill
 from lib.records import EVACUATE, plain_template
 from lib.runs import HARNESS, PASS, UNKNOWN
 from lib.stacks import TABLES
@@ -43,19 +44,18 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="tidemark-times-")))
 
-    def drill(self, *options):
+    def play(self, *options):
         """Returns the rows by their outages."""
         began = time.monotonic()
-        done = subprocess.run([TIDEMARK, "drill", "--outages", "all", "--json", "--out", "out", "--tables", TABLES,
-                               "--service", SERVICE, *options], cwd=self.folder, stdout=subprocess.PIPE, check=False)
-        rows = {row["name"]: row for row in json.loads(done.stdout)["rows"]}
+        rows = Drill(self.folder, "--outages", "all", "--tables", TABLES, "--service", SERVICE, *options,
+                     jobs=8).finish(timeout=None).rows
         print(f"{time.monotonic() - began:.0f} s:",
               {name: (row["conclusion"], row["cells"]["failover"]) for name, row in rows.items()}, file=sys.stderr)
         self.assertEqual(len(rows), 8)
         return rows
 
     def correct(self, *options, seconds):
-        rows = self.drill("--request", "POST /orders", "--health", f"/health/{seconds}", *options)
+        rows = self.play("--request", "POST /orders", "--health", f"/health/{seconds}", *options)
         return {name: row["exit_code"] for name, row in rows.items() if row["exit_code"] != PASS}
 
 
@@ -72,15 +72,15 @@ class Busy(Case):
         for _ in range(2 * os.cpu_count()):
             self.addCleanup(subprocess.Popen([sys.executable, "-c", "while True: pass"]).kill)
         for _ in range(5):
-            others = self.correct("--routing", "quick", "--jobs", "8", "--rto", "15m", seconds=2)
+            others = self.correct("--routing", "quick", "--rto", "15m", seconds=2)
             self.assertLessEqual(set(others.values()), {HARNESS, UNKNOWN})
 
 
 class Records(Case):
     def compare(self, template, *options):
         (self.folder / "t.json").write_text(json.dumps(template))
-        rows = self.drill("--tables", "t.json", "--routing", "user_header=x-user", *options,
-                          "--", sys.executable, "-c", USERS)
+        rows = self.play("--tables", "t.json", "--routing", "user_header=x-user", *options,
+                         "--", sys.executable, "-c", USERS)
         for name, row in rows.items():
             with self.subTest(name):
                 lines = (self.folder / "out" / name / "exec.log").read_text().splitlines()

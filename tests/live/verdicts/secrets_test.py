@@ -15,6 +15,7 @@ import unittest
 from pathlib import Path
 
 from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import Drill
 from lib.runs import HARNESS, PASS, WRONG, json_lines
 
 MARK = "5ecret"
@@ -97,6 +98,12 @@ class Secrets(unittest.TestCase):
         self.assertNotIn("Sanitizer", done.stdout)
         return done.stdout
 
+    def play(self, code, *words):
+        (self.folder / "seen").write_text("")
+        printed = Drill(self.folder, "--outages", "isolated", *SHORT, *words).finish(code).printed
+        self.assertNotIn(MARK, printed)
+        return printed
+
     def expect_seen(self, values, *headers):
         self.assertEqual(set((self.folder / "seen").read_text().splitlines()),
                          {f"env {digest(values)}", *(f"header {digest(value)}" for value in headers)})
@@ -113,9 +120,8 @@ class Secrets(unittest.TestCase):
             "tables": "table.json", "env": ENV, "service": {"exec": app("serve"), "preset": "quick"},
             "drill": {"requests": ["POST /orders no JSON"], "headers": HEADERS, "setup": app("pass"),
                       "check": app("fail")}})
-        drill = "drill", "--cluster", "project.yaml", "--outages", "isolated", *SHORT, \
-            *(f"--env={name}={value}" for name, value in OPTIONS.items())
-        printed = self.tidemark([WRONG], *drill, "--out", "out", "--markdown", "out/own.md")
+        words = "--cluster", "project.yaml", *(f"--env={name}={value}" for name, value in OPTIONS.items())
+        printed = self.play(WRONG, *words, "--markdown", "out/own.md")
         self.expect_seen(ENV | OPTIONS, HEADERS["Authorization"])
         self.expect_no_mark("out")
         self.assertIn("$OPTION", printed)
@@ -124,7 +130,7 @@ class Secrets(unittest.TestCase):
             self.assertRegex((run / name).read_text(), r'(?s)\$ODD "\$ODD" "\$ODD".*\norders orders ')
             self.assertNotIn("HANDED", (run / name).read_text())
         self.assertIn("$Authorization", (run / f"service-{USA}.log").read_text())
-        self.assertEqual(self.tidemark([PASS], *drill, "--print"), (run / "scenario.yaml").read_text())
+        self.assertEqual(self.play(PASS, *words, "--print"), (run / "scenario.yaml").read_text())
 
         repeat = shlex.split(json.loads((self.folder / "out/outages.json").read_text())["rows"][0]["command"])[1:]
         missing = self.tidemark([HARNESS], *repeat).splitlines()
@@ -164,7 +170,7 @@ class Secrets(unittest.TestCase):
         self.save("tidemark.yaml", {"tables": "table.json", "env": ENV,
                                     "service": {"exec": app("serve"), "preset": "quick"},
                                     "drill": {"requests": [f"POST /orders/{ENV['PLAIN']} 1"], "headers": HEADERS}})
-        printed = self.tidemark([PASS], "drill", "--outages", "isolated", *SHORT, "--out", "out")
+        printed = self.play(PASS)
         self.assertIn("POST /orders/$PLAIN", printed)
         self.assertIn("POST /orders/$PLAIN", (self.folder / "out/isolated/operations.ndjson").read_text())
         (self.folder / "out/isolated/scenario.yaml").unlink()

@@ -4,14 +4,14 @@
 
 import json
 import os
-import subprocess
 import sys
 import tempfile
 import unittest
 from pathlib import Path
 
-from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main
-from lib.runs import json_lines
+from lib.cluster import EUROPE, ROOT, TIDEMARK, USA, main
+from lib.drill import Drill
+from lib.runs import HARNESS, PASS, json_lines
 
 COUNT = 2000
 STRONG = "      MultiRegionConsistency: STRONG\n      GlobalTableWitnesses: [{Region: us-east-2}]\n"
@@ -46,44 +46,36 @@ class Seeded(unittest.TestCase):
         (self.folder / "program.py").write_text(PROGRAM)
         (self.folder / "items.json").write_text(json.dumps([{"id": str(number)} for number in range(COUNT)]))
 
-    def tidemark(self, *words):
-        return subprocess.run([TIDEMARK, *words], cwd=self.folder, text=True, capture_output=True,
-                              timeout=10 * DEADLINE, check=False)
-
-    def drill(self, more=""):
+    def play(self, code, more=""):
         (self.folder / "tables.yaml").write_text(Path(ROOT, "docs/examples/shop/tables.yaml").read_text() + more)
-        return self.tidemark("drill", "--outages", "crash,destroyed", "--tables", "tables.yaml", "--items",
-                             "orders=items.json", "--before", "1s", "--for", "4s", "--after", "1s", "--no-sandbox",
-                             "--check", f"{sys.executable} program.py list", "--out", "out", "--json", "--",
-                             sys.executable, "program.py")
+        return Drill(self.folder, "--outages", "crash,destroyed", "--tables", "tables.yaml", "--items",
+                     "orders=items.json", "--before", "1s", "--for", "4s", "--after", "1s", "--no-sandbox", "--check",
+                     f"{sys.executable} program.py list", "--", sys.executable, "program.py", jobs=2).finish(code)
 
-    def check_runs(self, done):
+    def check_runs(self, drill):
         """Returns the number of lost writes."""
-        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
         self.assertFalse((self.folder / "out/data").exists())
         for outage in "crash", "destroyed":
-            run = self.folder / "out" / outage
+            run = drill.run(outage)
             written, untouched = (set((run / log).read_text().split()) for log in ("exec.log", "check.log"))
             lost = {write["key"]["id"]["S"] for write in json_lines(run / "lost.ndjson")}
             self.assertEqual(written & untouched, lost)
             self.assertGreaterEqual(len(written | untouched), COUNT - 1)  # the last write may be under way
             self.assertLess(len(json_lines(run / "remains.ndjson.gz")), COUNT / 2)
             self.assertFalse([row for row in json_lines(run / "journal.ndjson.gz") if "BatchWriteItem" in str(row)])
-            self.assertEqual(self.tidemark("chaos", "recheck", run).returncode, 0)
-        self.assertEqual(self.tidemark("chaos", "run", "out/destroyed/scenario.yaml", "--out", "alone").returncode, 0)
+            self.assertEqual(drill.command("chaos", "recheck", run).returncode, 0)
+        self.assertEqual(drill.command("chaos", "run", "out/destroyed/scenario.yaml", "--out", "alone").returncode, 0)
         return len(lost)
 
     def test_lost_changes_of_seeded_items_are_found(self):
-        self.assertGreater(self.check_runs(self.drill()), 0)
+        self.assertGreater(self.check_runs(self.play(PASS)), 0)
 
     def test_a_strong_table_loses_none(self):
-        self.assertEqual(self.check_runs(self.drill(STRONG)), 0)
+        self.assertEqual(self.check_runs(self.play(PASS, STRONG)), 0)
 
     def test_a_wrong_item_is_told_with_its_line(self):
         (self.folder / "items.json").write_text('{"id": "a"}\n{"other": "b"}\n')
-        done = self.drill()
-        self.assertEqual(done.returncode, 2)
-        self.assertIn("items.json:2", done.stderr)
+        self.assertIn("items.json:2", self.play(HARNESS).stderr)
 
 
 if __name__ == "__main__":

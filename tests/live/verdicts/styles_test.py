@@ -18,9 +18,10 @@ import tempfile
 import traceback
 from pathlib import Path
 
+from lib import share
 from lib.inheritance import TEST_NAME
 from lib.styles_draws import CHOICES, Draw, Threshold
-from lib.styles_gates import FAIL, PASS, Drill, Live
+from lib.styles_gates import FAIL, PASS, DrillGate, Live
 
 UNKNOWN_SHARE_MAX = 0.02
 RUNS_FOR_STRICT_SHARE = 100  # a smaller sample may have one more unknown run
@@ -90,7 +91,7 @@ class Trial:
             self.first_law(threshold, truth, result, details)
         if self.draw.correct and all(threshold.value >= truth.generous for threshold, truth in truths):
             self.second_law(result, details)
-        if self.draw.gate is Drill and self.record.lacks_failover():
+        if self.draw.gate is DrillGate and self.record.lacks_failover():
             self.facts.add("law 3: applied")
             if result == PASS:
                 self.note("law 3: false pass", details)
@@ -121,7 +122,7 @@ def summarize(trials):
     for fact, count in sorted(counts.items()):
         print(f"{count:6} {fact}")
     unknown, runs = counts["law 2: unknown"], counts["law 2: applied"]
-    holds = unknown <= UNKNOWN_SHARE_MAX * runs + (1 < runs < RUNS_FOR_STRICT_SHARE)
+    holds = unknown <= UNKNOWN_SHARE_MAX * runs + (1 < len(trials) and runs < RUNS_FOR_STRICT_SHARE)
     holds &= counts[TOO_SLOW] <= 1 + runs / 4
     print(f"Law 2: {unknown} of {runs} runs were unknown ({unknown / max(1, runs):.1%}), "
           f"and {counts[TOO_SLOW]} more were too slow to judge: {'ok' if holds else 'FAILED'}")
@@ -139,7 +140,7 @@ def main():
     fixed = [getattr(options, what) for what in CHOICES]
     rows = REGRESSIONS
     if any([options.seed, options.seeds, *fixed]):
-        rows = [((options.seed or 1) + index, *fixed) for index in range(options.seeds or 1)]
+        rows = [((options.seed or 1) + index, *fixed) for index in share.seeds(range(options.seeds or 1))]
     with concurrent.futures.ThreadPoolExecutor(options.at_once) as pool:
         trials = list(pool.map(Trial, [Draw(*row) for row in rows]))
     failures = [trial.failed for trial in trials] + [not summarize(trials)]

@@ -1,6 +1,6 @@
 #!/usr/bin/env -S PYTHONPATH=tests/live /usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""The summary of a drill: the cause of each mistake, the first screen of its page, and what it must not show.
+"""The summary of a drill: its findings, the first screen of its page, its folder, and what it must not show.
 
 With TIDEMARK_SHOTS=FOLDER, it saves pictures of the pages there."""
 
@@ -11,7 +11,6 @@ import shlex
 import shutil
 import signal
 import subprocess
-import sys
 import tempfile
 import time
 import unittest
@@ -20,212 +19,81 @@ from pathlib import Path
 
 from lib import notes
 from lib.browser import MISSING, Browser
-from lib.cluster import DEADLINE, EUROPE, ROOT, TIDEMARK, USA, main, wait_until
-from lib.openapi_check import OpenApiCheck
-from lib.runs import HARNESS, PASS, UNKNOWN, WRONG
+from lib.cluster import EUROPE, TIDEMARK, USA, main, wait_until
+from lib.mistaken import TIMES, service, start, times_for, worker
+from lib.runs import HARNESS, PASS, SLOW, UNKNOWN, WRONG
 
-SLOW = 4
-APP = [sys.executable, "-S", f"{ROOT}/tests/live/programs/mistaken_app.py"]
 FORMS = "outages.json", "summary.md", "report.html", "junit.xml"
-HOSTILE = "<img src=x onerror=alert(1)>"
-TABLES = {"Resources": {name: {"Type": "AWS::DynamoDB::GlobalTable", "Properties": {
-    "TableName": name, "BillingMode": "PAY_PER_REQUEST", "KeySchema": [{"AttributeName": "id", "KeyType": "HASH"}],
-    "AttributeDefinitions": [{"AttributeName": "id", "AttributeType": "S"}],
-    "StreamSpecification": {"StreamViewType": "NEW_AND_OLD_IMAGES"},
-    "Replicas": [{"Region": USA}, {"Region": EUROPE}]}} for name in ("orders", "carts", "prices")}}
-TABLES["Resources"]["prices"]["Properties"]["Replicas"].pop()
-TIMES = "--before", "1500ms", "--for", "9s", "--after", "2s", "--rto", "4s"
 SHORT = "--before", "500ms", "--for", "2s", "--after", "2s"
 
 
-def service(*mistakes, routing="threshold=2,ttl=200ms", health="/health", paths=("/orders", "/carts")):
-    return ["--service", shlex.join([*APP, *mistakes]), "--health", health, "--rate", "20", "--routing",
-            f"quick,interval=800ms,checkers=1,{routing}",
-            *(word for path in paths for word in ("--request", f"POST {path}"))]
+def causes_of(drill):
+    return [finding["cause"] for finding in drill.table["findings"]]
 
 
-def worker(*mistakes):
-    return ["--", *APP, *mistakes]
+def remark(drill, label):
+    return " ".join(each["text"] for each in drill.table["remarks"] if each["label"] == label)
 
 
-class Drill:
-    def __init__(self, folder, outages, *words, meanwhile=None, **variables):
-        self.folder, self.out = folder, folder / "out"
-        folder.mkdir(exist_ok=True)
-        (folder / "tables.json").write_text(json.dumps(TABLES))
-        (folder / "homes.json").write_text(json.dumps({"homes": {name: {"rules": [USA], "settle": "0s"}
-                                                                 for name in ("orders", "carts")}}))
-        with subprocess.Popen([TIDEMARK, "drill", "--tables", "tables.json", "--outages", outages, "--jobs", "8",
-                               "--out", "out", "--quiet", *words], cwd=folder, text=True, stdout=subprocess.PIPE,
-                              stderr=subprocess.STDOUT, env={**os.environ, **variables}) as process:
-            if meanwhile:
-                meanwhile(process)
-            self.printed = process.communicate(timeout=5 * DEADLINE)[0]
-        assert "Sanitizer" not in self.printed and (self.out / "outages.json").exists(), self.printed
-        self.code, self.table = process.returncode, json.loads((self.out / "outages.json").read_text())
-        OpenApiCheck().component("Comparison", self.table)
-        self.causes = [finding["cause"] for finding in self.table["findings"]]
-        self.objectives = {each["name"]: each for each in self.table["objectives"]}
-
-    def note(self, outage, code, **arguments):
-        return notes.one(notes.of_run(self.out / outage), code, **arguments)
-
-    def remark(self, label):
-        return " ".join(remark["text"] for remark in self.table["remarks"] if remark["label"] == label)
-
-    def forms(self):
-        return [self.printed, *((self.out / name).read_text() for name in FORMS)]
+def forms_of(drill):
+    return [drill.printed, *((drill.out / name).read_text() for name in FORMS)]
 
 
 def make_folder(enter):
     return Path(enter(tempfile.TemporaryDirectory(prefix="tidemark-summary-")))
 
 
-class Causes(unittest.TestCase):
-    """Each mistake gets its own cause, and no other. The short timeouts need an idle machine."""
+class Findings(unittest.TestCase):
+    """How the summary presents a cause. causes_test.py tests which cause a run has."""
 
     DRILLS = {
-        "correct_service": ("crash,hang", *service()),
-        "correct_worker": ("crash,hang", *worker()),
         "green": ("hang,dns", *service("shallow-check")),
-        "late": ("crash,hang", *service(routing="threshold=2,ttl=5s")),
-        "flapping": ("hang", *service("flapping-check")),
-        "outvoted": ("errors", *service(routing="checkers=15,threshold=5")),
-        "one_route": ("crash,hang", *service("fixed-carts")),
-        "one_name": ("crash", "--env", f"ERROR={HOSTILE[:5]}", *worker("fixed-carts")),
-        # At the front door each try is a request. At an endpoint, the journal has one only if it was under way.
-        "one_table": ("errors,hang", *worker("fixed-carts", "no-operations", "front-door")),
-        "no_replica": ("crash,hang", *worker("reads-prices")),
-        "hung_service": ("hang", *service("no-timeouts")),
-        "hung_worker": ("hang", *worker("no-timeouts")),
-        "backlog": ("hang", *worker("home-first")),
-        "failback": ("crash", "--after", "12s", *service("cold-restart")),
-        "fixed_region": ("crash", *service("fixed-region")),
-        "retries": ("slow", *worker("many-retries")),
         "no_failover": ("crash", *worker("no-failover")),
         "short": ("crash", "--rto", "60s", *service(routing="ttl=20s")),
-        "broken_route": ("hang", *service(paths=("/orders", "/broken"))),
-        "wrong_route": ("hang", *service(paths=("/orders", "/cart"))),
-        "wrong_health": ("hang", *service(health="/healthz")),
-        "strays": ("isolated", "--cluster", "homes.json", *worker("standby-first")),
         "no_evidence": ("crash", *worker("long-pause")),
         "data": ("destroyed,errors", "--rpo", "0", "--check", "false", *worker("no-failover"))}
 
     @classmethod
     def setUpClass(cls):
         folder = make_folder(cls.enterClassContext)
+        cls.drills = {name: cls.enterClassContext(start(folder / name, outages, *times_for(words), *words))
+                      for name, (outages, *words) in cls.DRILLS.items()}
+        for drill in cls.drills.values():
+            drill.finish()
 
-        def drill(name):
-            outages, *words = cls.DRILLS[name]
-            times = TIMES[:-2] if {"--rto", "no-operations"} & set(words) else TIMES
-            return name, Drill(folder / name, outages, *times, *words)
-
-        with ThreadPoolExecutor(5) as threads:
-            cls.drills = dict(threads.map(drill, cls.DRILLS))
-
-    def only(self, name, cause, code=SLOW, /, **arguments):
-        """Returns the cause's note in the drill's last run."""
+    def only(self, name, cause, code=SLOW):
+        """Returns the drill's one finding, which must cover all its outages."""
         drill = self.drills[name]
-        self.assertEqual((drill.code, drill.causes), (code, [cause]), drill.printed)
+        self.assertEqual((drill.code, causes_of(drill)), (code, [cause]), drill.printed)
         finding, = drill.table["findings"]
-        self.assertEqual(finding["outages"], [row["name"] for row in drill.table["rows"]], drill.printed)
-        self.assertNotRegex(finding["advice"] or "", "--no-failover|--only-table|--judge")
-        return drill.note(finding["outages"][-1], cause, **arguments)
-
-    def test_correct_programs_have_no_cause(self):
-        for drill in self.drills["correct_service"], self.drills["correct_worker"]:
-            self.assertEqual((drill.code, drill.causes, drill.objectives["RTO"]["result"]), (PASS, [], "met"),
-                             drill.printed)
-
-    def test_a_health_check_that_stays_green(self):
-        self.assertAlmostEqual(self.only("green", "cause_health_green", path="/health", region=USA)["checks"], 11,
-                               delta=2)
-
-    def test_a_late_move_is_split_into_detection_and_caches(self):
-        note = self.only("late", "cause_moved_late", threshold=4, ttl=5, passing=0)
-        self.assertAlmostEqual(note["caches"], 5, delta=0.4)
-        self.assertTrue(0.5 < note["detection"] < 2.5, note)
-
-    def test_a_health_check_that_flaps(self):
-        self.assertGreater(self.only("flapping", "cause_health_flaps", path="/health")["returns"], 0)
-        note = self.only("outvoted", "cause_health_flaps", returns=0, in_a_row=5, checkers=15)
-        self.assertAlmostEqual(note["failed"] / note["checks"], 0.55, delta=0.2)
-
-    def test_errors_that_end_only_with_the_outage_have_no_failover_time(self):
-        for name, outage in ("outvoted", "errors"), ("green", "hang"):
-            self.assertAlmostEqual(self.drills[name].note(outage, "failover", stayed=True)["outage"], 9, delta=0.5)
-        self.assertNotIn("stayed", self.drills["late"].note("crash", "failover"))
+        self.assertEqual(finding["outages"], list(drill.rows), drill.printed)
+        return finding
 
     def test_a_waiver_names_its_outages_unless_all_have_run(self):
-        self.assertEqual(self.drills["green"].table["findings"][0]["accept"], "accept: [recovery@hang, recovery@dns]")
+        self.assertEqual(self.only("green", "cause_health_green")["accept"], "accept: [recovery@hang, recovery@dns]")
 
-    def test_a_failover_time_says_if_it_is_the_longest_wait(self):
-        for name, is_wait in ("no_evidence", True), ("late", False):
-            self.assertEqual("(" in self.drills[name].table["rows"][0]["cells"]["failover"], is_wait, name)
-
-    def test_one_name_or_one_table_that_keeps_failing(self):
-        note = self.only("one_route", "cause_name_failed", name="POST /carts", other="POST /orders", region=EUROPE)
-        self.assertIn("503", note["error"])
-        self.only("one_name", "cause_name_failed", name="carts", other="orders", error=HOSTILE[:5])
-        drill = self.drills["one_table"]
-        self.assertEqual(drill.table["rows"][0]["causes"], ["cause_table_stayed"], drill.printed)
-        drill.note("hang", "cause_table_stayed", table="carts", other="orders")
-
-    def test_a_table_that_is_only_read_and_has_no_replica(self):
-        self.only("no_replica", "cause_no_replica", table="prices", region=USA)
-
-    def test_a_call_that_hangs(self):
-        for name in "hung_service", "hung_worker":
-            note = self.only(name, "cause_call_hung", region=USA)
-            self.assertGreater(max(note["connect"], note["request"]), 8)
-
-    def test_a_backlog(self):
-        note = self.only("backlog", "cause_backlog")
-        self.assertTrue(note["last"] > max(6, 2 * note["first"]), note)
-
-    def test_an_early_failback(self):
-        self.assertGreater(self.only("failback", "cause_early_failback", region=USA)["duration"], 4)
-
-    def test_an_instance_that_calls_the_lost_region(self):
-        self.only("fixed_region", "cause_failed_elsewhere", region=EUROPE, lost=USA)
-
-    def test_too_many_retries(self):
-        self.assertGreater(self.only("retries", "cause_retries", region=USA)["tries"], 3)
-
-    def test_no_failover(self):
-        self.only("no_failover", "cause_no_failover", region=USA)
+    def test_its_command_repeats_the_cause(self):
         drill = self.drills["no_failover"]
-        subprocess.run([TIDEMARK, *shlex.split(drill.table["findings"][0]["command"])[1:], "--out", "out/again"],
-                       cwd=drill.folder, capture_output=True, timeout=5 * DEADLINE, check=False)
-        drill.note("again", "cause_no_failover")
+        drill.command(*shlex.split(self.only("no_failover", "cause_no_failover")["command"])[1:], "--out", "again")
+        notes.one(notes.of_run(drill.folder / "again"), "cause_no_failover")
 
-    def test_an_outage_that_is_shorter_than_the_routing_needs(self):
+    def test_an_outage_that_is_shorter_than_the_routing_needs_leaves_the_rto_unknown(self):
         self.only("short", "cause_outage_short", UNKNOWN)
         self.assertEqual(self.drills["short"].objectives["RTO"]["result"], "unknown")
 
-    def test_a_wrong_set_up_is_not_taken_for_a_bad_failover(self):
-        self.only("broken_route", "cause_name_never_worked", name="POST /broken")
-        problem, = self.drills["wrong_route"].table["rows"][0]["checks"]["recovery"]["problems"]
-        self.assertEqual((problem["result"], problem["subject"]), ("unknown", "POST /cart"))
-        self.only("wrong_health", "cause_never_healthy", regions=[USA, EUROPE])
-
-    def test_strays(self):
-        self.only("strays", "cause_strays", WRONG, count=self.drills["strays"].table["rows"][0]["figures"]["strays"])
-
     def test_without_evidence_there_is_no_advice(self):
-        drill = self.drills["no_evidence"]
-        finding, = drill.table["findings"]
-        self.assertEqual((drill.code, finding["cause"], finding["advice"]), (SLOW, None, None), drill.printed)
-        self.assertIn(drill.note("crash", "operation_waited")["text"], finding["reason"])
+        finding = self.only("no_evidence", None)
+        self.assertIsNone(finding["advice"])
+        self.assertIn(notes.one(self.drills["no_evidence"].report(), "operation_waited")["text"], finding["reason"])
 
     def test_wrong_data_comes_before_a_slow_failover(self):
         drill = self.drills["data"]
         self.assertEqual(drill.code, WRONG)
-        self.assertLessEqual({"cause_lag", "cause_unacknowledged"}, set(drill.causes[:3]), drill.printed)
+        self.assertLessEqual({"cause_lag", "cause_unacknowledged"}, set(causes_of(drill)[:3]), drill.printed)
         hint, = (each for each in drill.table["findings"] if each["check"] == "check" and each["cause"] != "cause_lag")
         self.assertIn("$TIDEMARK_LOST", hint["advice"])  # and none on the cause, as the check may have crashed
         self.assertEqual([finding["exit_code"] for finding in drill.table["findings"]][:4], [WRONG] * 3 + [SLOW])
-        self.assertEqual(drill.note("destroyed", "cause_lag")["count"], drill.table["rows"][0]["figures"]["rpo_count"])
+        self.assertEqual(notes.one(drill.report(), "cause_lag")["count"], drill.row["figures"]["rpo_count"])
         self.assertEqual([drill.objectives["RPO"][key] for key in ("result", "missed", "outages")], ["missed", 1, 1])
 
 
@@ -243,13 +111,13 @@ class TwoMistakes(unittest.TestCase):
                         routing="interval=2s,threshold=1,ttl=250ms",
                         paths=("/orders?key=query-5ecret", "/carts"))
         words[1] = f"KEY=inline-5ecret {words[1]}"
-        cls.drill = Drill(folder, "crash,hang,dns,isolated", *TIMES, "--rpo", "30s", *words, "--env",
+        cls.drill = start(folder, "crash,hang,dns,isolated", *TIMES, "--rpo", "30s", *words, "--env",
                           "TOKEN=env-5ecret", "--env", "OTHER=log-5ecret", "--header",
-                          "Authorization: Bearer header-5ecret")
+                          "Authorization: Bearer header-5ecret").finish()
 
     def test_each_gets_its_cause_once(self):
         findings = {finding["cause"]: finding["outages"] for finding in self.drill.table["findings"]}
-        self.assertEqual((len(self.drill.causes), findings),
+        self.assertEqual((len(causes_of(self.drill)), findings),
                          (2, {"cause_name_failed": ["crash"], "cause_health_green": ["hang", "dns"]}),
                          self.drill.printed)
         for finding in self.drill.table["findings"]:
@@ -266,14 +134,15 @@ class TwoMistakes(unittest.TestCase):
             self.assertEqual(row["cells"].get("failed", "0").split()[0], f"{failed:,}")
 
     def test_no_form_has_the_value_of_a_header_or_a_variable(self):
-        other = Drill(self.drill.folder / "other", "isolated", *SHORT, "--env", "TOKEN=changed-5ecret", "--env",
-                      "ERROR=log-5ecret", "--check", "echo token $TOKEN; PASSWORD=inline-5ecret false", *worker())
+        other = start(self.drill.folder / "other", "isolated", *SHORT, "--env", "TOKEN=changed-5ecret", "--env",
+                      "ERROR=log-5ecret", "--check", "echo token $TOKEN; PASSWORD=inline-5ecret false",
+                      *worker()).finish()
         self.assertEqual(other.table["findings"][0]["logs"], ["out/isolated/check.log"])
         self.assertIn("| token $TOKEN", other.printed)
         compared = subprocess.check_output([TIDEMARK, "compare", "out", "other/out", "--json", "--out", "both.html"],
                                            cwd=self.drill.folder, text=True)
         self.assertTrue(any(path.startswith("env") for path in json.loads(compared)["differences"]), compared)
-        for form in *self.drill.forms(), *other.forms(), \
+        for form in *forms_of(self.drill), *forms_of(other), \
                 *((other.out / "isolated" / name).read_text() for name in ("report.html", "junit.xml")):
             self.assertNotIn("5ecret", form)
         for form in compared, (self.drill.folder / "both.html").read_text():
@@ -374,7 +243,7 @@ class TwoMistakes(unittest.TestCase):
                              ["operations", "writes"])
             lanes = browser.run("return [...document.querySelectorAll('#operations .name')].map((t) => t.textContent)")
             self.assertEqual([lane.split(":")[0] for lane in lanes], ["POST /carts", "POST /orders", USA, EUROPE])
-            failed = self.drill.note("crash", "operation_name", name="POST /carts")["failed"]
+            failed = notes.one(self.drill.report("crash"), "operation_name", name="POST /carts")["failed"]
             self.assertIn(f" {failed} ", lanes[0])
             faults, (usa, europe) = browser.run("""
                 const left = (part) => part?.getBoundingClientRect().left ?? null;
@@ -389,8 +258,8 @@ class TwoMistakes(unittest.TestCase):
 class Folders(unittest.TestCase):
     def test_a_drill_removes_only_the_runs_of_the_one_before(self):
         folder = make_folder(self.enterContext)
-        first = Drill(folder, "isolated", *SHORT, "--repeat", "2", *worker())
-        self.assertNotRegex(first.remark("Versions"), "[0-9a-f]{12}")
+        first = start(folder, "isolated", *SHORT, "--repeat", "2", *worker()).finish()
+        self.assertNotRegex(remark(first, "Versions"), "[0-9a-f]{12}")
         self.assertIn("](./isolated-", (first.out / "summary.md").read_text())
         (first.out / "isolated-2").rename(first.out / "kept")
         (first.out / "link").symlink_to("kept")
@@ -400,7 +269,7 @@ class Folders(unittest.TestCase):
         (first.out / "outages.json").write_text(json.dumps(first.table))
         step = folder / "step.md"
         step.touch()
-        Drill(folder, "isolated", *SHORT, "--markdown", step, *worker(), GITHUB_STEP_SUMMARY=str(step))
+        start(folder, "isolated", *SHORT, "--markdown", step, *worker(), GITHUB_STEP_SUMMARY=str(step)).finish()
         self.assertEqual({path.name for path in first.out.iterdir() if path.is_dir()},
                          {"isolated", "kept", "link", "mine"})
         self.assertTrue((first.out / "kept/junit.xml").exists())
@@ -408,24 +277,24 @@ class Folders(unittest.TestCase):
 
     def test_a_drill_neither_deletes_nor_replaces_a_file_of_the_user(self):
         folder = make_folder(self.enterContext)
-        out = Drill(folder, "isolated", *SHORT, "--check", "echo mine >out/isolated/seen", *worker()).out
+        out = start(folder, "isolated", *SHORT, "--check", "echo mine >out/isolated/seen", *worker()).finish().out
         for name in "summary.md", "isolated/exec.log", "isolated/setup.log":
             earlier = (out / name).read_bytes() if (out / name).exists() else b""
             (out / name).write_text("mine")
-            refused = Drill(folder, "isolated", *SHORT, *worker())
+            refused = start(folder, "isolated", *SHORT, *worker()).finish()
             self.assertEqual((refused.code, (out / name).read_text()), (HARNESS, "mine"))
             self.assertTrue((out / "isolated/check.log").exists())
             (out / name).write_bytes(earlier)
         (out / "log").write_text("mine")
-        self.assertNotEqual(Drill(folder, "isolated", *SHORT, *worker()).code, HARNESS)
+        self.assertNotEqual(start(folder, "isolated", *SHORT, *worker()).finish().code, HARNESS)
         self.assertEqual([(out / name).exists() for name in ("log", "isolated/seen", "isolated/check.log")],
                          [True, True, False])
 
     def test_a_pass_keeps_the_doubt_of_its_run(self):
-        drill = Drill(make_folder(self.enterContext), "crash", *SHORT, *worker("no-operations"))
+        drill = start(make_folder(self.enterContext), "crash", *SHORT, *worker("no-operations")).finish()
         self.assertEqual(drill.code, PASS, drill.printed)
-        for form in drill.forms():
-            self.assertIn(drill.note("crash", "not_connected")["text"].split(USA)[0], " ".join(form.split()))
+        for form in forms_of(drill):
+            self.assertIn(notes.one(drill.report(), "not_connected")["text"].split(USA)[0], " ".join(form.split()))
 
 
 class Stalls(unittest.TestCase):
@@ -438,8 +307,9 @@ class Stalls(unittest.TestCase):
             last = json.loads(log.read_text().splitlines()[-1]) if log.exists() and log.stat().st_size else {}
             return 1.5 < time.time() - last.get("start", time.time())
 
-        def suspend(drill):
-            children, earlier = Path(f"/proc/{drill.pid}/task/{drill.pid}/children"), ""
+        with start(folder, "slow", "--before", "1s", "--for", "10s", "--after", "3s", "--no-failover", "--rto", rto,
+                   *worker("no-timeouts", "unqueued")) as drill:
+            children, earlier = Path(f"/proc/{drill.process.pid}/task/{drill.process.pid}/children"), ""
             for _ in range(runs):
                 wait_until("the next run's worker waits",
                            lambda last=earlier: children.read_text() not in ("", last) and is_waiting())
@@ -447,20 +317,18 @@ class Stalls(unittest.TestCase):
                 os.kill(int(earlier), signal.SIGSTOP)
                 time.sleep(6)
                 os.kill(int(earlier), signal.SIGCONT)
-
-        return Drill(folder, "slow", "--before", "1s", "--for", "10s", "--after", "3s", "--no-failover", "--rto", rto,
-                     *worker("no-timeouts", "unqueued"), meanwhile=suspend)
+            return drill.finish()
 
     def test_a_stall_that_may_explain_a_broken_threshold_is_repeated_once_and_then_an_error(self):
         with ThreadPoolExecutor() as threads:
             blamed, repeated, excused = threads.map(self.stall, (1, 1, 2), ("500ms", "6s", "6s"))
         self.assertEqual(repeated.objectives["RTO"]["result"], "met", repeated.printed)
-        self.assertEqual((excused.code, excused.causes, excused.objectives["RTO"]["result"]),
+        self.assertEqual((excused.code, causes_of(excused), excused.objectives["RTO"]["result"]),
                          (HARNESS, [None], "unknown"), excused.printed)
         self.assertIn("--jobs", excused.table["findings"][0]["advice"])
-        excused.note("slow", "stall_decided")
+        notes.one(excused.report("slow"), "stall_decided")
         self.assertEqual(blamed.code, SLOW, blamed.printed)
-        self.assertIn(blamed.note("slow", "stood_still")["text"], blamed.remark("Note"))
+        self.assertIn(notes.one(blamed.report("slow"), "stood_still")["text"], remark(blamed, "Note"))
 
 
 if __name__ == "__main__":

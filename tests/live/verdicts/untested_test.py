@@ -13,7 +13,7 @@ import time
 import unittest
 from pathlib import Path
 
-from lib import drill, notes
+from lib import notes, scripted_run
 from lib.cluster import EUROPE, USA, ApiError, Client, Cluster, authorization, main, wait_until
 
 PASS, WRONG, UNKNOWN = 0, 1, 3
@@ -155,7 +155,7 @@ class Saved(unittest.TestCase):
             self.assertEqual((run.code, notes.doubts(run.report, "error_span")), (UNKNOWN, ["proxy_fault", "own_port"]))
             notes.one(run.report, "unknown_regions", names=["eu-wset-1"])
             notes.one(run.report, "unknown_services", names=["s3"])
-        drill.play([], script)
+        scripted_run.play([], script)
 
 
 # GET /KEY/REGION/REGION... tries a write in these Regions in turn, and always answers 200.

@@ -7,6 +7,8 @@
 #   alone      ./check deep, on the release, one at a time
 #   sdks       ./check deep, on the release, with the tools of .ci/sdks.sh: all tests of the folder sdks/
 #
+# CI runs only a third of these: `asan` together with `features` or `release`, `sdks`, and `release` for explore_*.
+#
 # A test is SUBJECT/NAME_test.py, and ctest calls it live/SUBJECT/NAME.
 # A program without a row below runs in `features` and `asan`. A test that can run nothing here, for want of a
 # client, says so and is counted as skipped.
@@ -19,6 +21,21 @@ file(GLOB unlisted CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_LIST_DIR} ${CMAKE_
 list(TRANSFORM unlisted REPLACE "_test\\.py$" "")
 list(REMOVE_ITEM unlisted verdicts/routing_times) # a long target
 list(FILTER unlisted EXCLUDE REGEX "/planted_bugs$") # they need other programs: tests/sim/CMakeLists.txt
+
+# Most tests mainly wait, and a few keep a core busy. So a test's PROCESSORS are the tenths of a core that it has used
+# in tests/timings, and ./check starts tests until they add up to its limit. A test counts as at most `busy`, so that
+# several such tests still run at once.
+set(busy 4)
+cmake_path(GET CMAKE_BINARY_DIR FILENAME preset)
+set(timings ${CMAKE_SOURCE_DIR}/tests/timings/${preset}.txt)
+if(EXISTS ${timings})
+  file(STRINGS ${timings} lines)
+  foreach(line ${lines})
+    if(line MATCHES "^(live/[^ ]+) 1 ([0-9]+) ([0-9]+)$")
+      math(EXPR tenths_of_${CMAKE_MATCH_1} "10 * ${CMAKE_MATCH_3} / ${CMAKE_MATCH_2} + 1")
+    endif()
+  endforeach()
+endif()
 
 # live_test(NAME LABEL... [RUN TEST ARGUMENT...] [WITH VARIABLE=VALUE...])
 function(live_test name)
@@ -34,9 +51,13 @@ function(live_test name)
   endif()
   list(TRANSFORM ARG_RUN REPLACE ".+" "${CMAKE_CURRENT_LIST_DIR}/\\0_test.py" AT 0)
   set(name live/${name})
-  add_test(NAME ${name} COMMAND ${PYTHON3} ${ARG_RUN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+  set(tenths ${busy})
+  if(tenths_of_${name} LESS busy)
+    set(tenths ${tenths_of_${name}})
+  endif()
+  add_test(NAME ${name} COMMAND sh -c [["$@" && times]] - ${PYTHON3} ${ARG_RUN} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
   set(variables TIDEMARK_BUILD=${CMAKE_BINARY_DIR} TIDEMARK_TEST_NAME=${name} PYTHONDONTWRITEBYTECODE=1 ${ARG_WITH})
-  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1200 SKIP_RETURN_CODE 77
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT 1200 SKIP_RETURN_CODE 77 PROCESSORS ${tenths}
                        ENVIRONMENT "${variables}"
                        ENVIRONMENT_MODIFICATION PYTHONPATH=path_list_prepend:${CMAKE_CURRENT_LIST_DIR})
 endfunction()
@@ -102,12 +123,13 @@ live_test(verdicts/connects_boto3 alone RUN verdicts/connects DroppedPackets)
 live_test(verdicts/outages_options features asan RUN verdicts/outages Options FirstDrill)
 live_test(verdicts/outages asan RUN verdicts/outages Rows Checks)
 live_test(verdicts/outages_examples alone RUN verdicts/outages Examples)
-live_test(verdicts/causes alone RUN verdicts/summary Causes)
+live_test(verdicts/causes features asan RUN verdicts/causes Saved)
+live_test(verdicts/findings asan RUN verdicts/summary Findings)
 live_test(verdicts/summary features asan RUN verdicts/summary TwoMistakes Folders)
 live_test(verdicts/summary_stall asan RUN verdicts/summary Stalls)
 live_test(verdicts/drill_setup features asan RUN verdicts/drill_setup NothingWorks)
-live_test(verdicts/drill_setup_more asan RUN verdicts/drill_setup NothingWorksMore SomethingWorks Instances)
-live_test(verdicts/drill_setup_minute release RUN verdicts/drill_setup EndlessStart)
+live_test(verdicts/drill_setup_stops asan RUN verdicts/drill_setup NothingWorksMore NothingIsTested EndlessStart)
+live_test(verdicts/drill_setup_goes_on asan RUN verdicts/drill_setup SomethingWorks Instances)
 live_test(verdicts/drill_defaults features asan RUN verdicts/drill_defaults Choices)
 live_test(verdicts/drill_defaults_runs asan RUN verdicts/drill_defaults Sandbox Capacity)
 live_test(verdicts/drill_requests features asan RUN verdicts/drill_requests Wire Outcomes)
@@ -117,17 +139,15 @@ live_test(verdicts/drill_routing_times asan RUN verdicts/drill_routing Scaled)
 live_test(verdicts/journeys features asan RUN verdicts/journeys Correct Forms)
 live_test(verdicts/journeys_mistakes asan RUN verdicts/journeys Mistakes)
 live_test(verdicts/journeys_example release RUN verdicts/journeys Seeds.test_the_correct_store_passes_each_outage)
-set_tests_properties(live/verdicts/journeys_example PROPERTIES PROCESSORS 3) # it plays four drills at once
 live_test(verdicts/records features asan RUN verdicts/records Miswired.test_templates Metrics)
 live_test(verdicts/records_more release
           RUN verdicts/records Miswired.test_the_cdk Miswired.test_terraform Checks Runbook)
-live_test(verdicts/drill_routing_as_on_aws release RUN verdicts/drill_routing AsOnAws)
 live_test(verdicts/styles features asan)
 live_test(verdicts/styles_more release RUN verdicts/styles --seeds 60)
 live_test(verdicts/operation_styles features)
 live_test(verdicts/checks features asan RUN verdicts/checks Waivers)
 live_test(verdicts/affected features asan)
-live_test(verdicts/affected_more release RUN verdicts/affected --lost-seeds 20 --correct-seeds 100)
+live_test(verdicts/affected_more release RUN verdicts/affected --seeds 100)
 live_test(verdicts/random_operations features)
 live_test(verdicts/random_operations_more release RUN verdicts/random_operations --seeds 40)
 live_test(verdicts/random_truth_lag release RUN verdicts/random_truth --lag 60ms --seeds 8 --at-once 2)
@@ -200,7 +220,7 @@ if(TIDEMARK_POSTGRESQL)
   set(on_postgresql WITH TIDEMARK_ENGINE=postgresql TIDEMARK_KILL_ROUNDS=3 TIDEMARK_KILL_WRITES=300)
   live_test(replication/store release asan)
   # Its cases run side by side, against the lease's deadlines.
-  set_tests_properties(live/replication/store PROPERTIES PROCESSORS 3)
+  set_tests_properties(live/replication/store PROPERTIES PROCESSORS 10)
   live_test(replication/up_store release asan)
   live_test(replication/store_engine asan)
   live_test(replication/store_faults asan)

@@ -8,7 +8,9 @@
 
 #include <cmocka.h>
 
+#include "chaos/scenario/request_list.h"
 #include "chaos/service/routing.h"
+#include "chaos/workload/crossings.h"
 #include "conflict/base/rng.h"
 
 #define MS UINT64_C(1000000)
@@ -81,6 +83,30 @@ static void stragglers_move_later(void **state)
     assert_int_equal(routing.deadline_ns, UINT64_MAX);
     assert_false(routing_is_moving(&routing, 3));
     assert_true(routing_is_moving(&routing, 5));
+}
+
+static void the_senders_users_cover_all_resolvers_and_one_straggles(void **state)
+{
+    (void)state;
+    struct service_settings settings = usual;
+    struct routing routing;
+    settings.stragglers = 0.001;
+    settings.straggle_ns = 4000 * MS;
+    routing_init(&routing, &settings);
+    routing_set_controls(&routing, 6, 0);
+    for (uint64_t ms = 0; ms <= 6000; ms += 2000 / ROUTING_RESOLVERS) {
+        uint32_t moved = 0;
+        routing_advance(&routing, ms * MS);
+        for (uint64_t user = 0; user < CROSSINGS_USERS; user++)
+            moved += routing_choose(&routing, user_of(REQUEST_FIRST_USER + user)) != 0;
+        const uint64_t resolvers = ms * ROUTING_RESOLVERS / 2000; /* that have the new answer */
+        if (ms < 2000) /* two users share a resolver, and the straggler leaves a gap */
+            assert_in_range(moved + 1, resolvers, resolvers + 2);
+        else if (ms <= 4000)
+            assert_int_equal(moved, CROSSINGS_USERS - 1);
+        else if (ms == 6000)
+            assert_int_equal(moved, CROSSINGS_USERS);
+    }
 }
 
 static void each_policy_picks_its_regions(void **state)
@@ -298,6 +324,7 @@ int main(void)
         cmocka_unit_test(users_move_within_the_checks_and_the_time_to_live),
         cmocka_unit_test(only_checks_in_a_row_count),
         cmocka_unit_test(stragglers_move_later),
+        cmocka_unit_test(the_senders_users_cover_all_resolvers_and_one_straggles),
         cmocka_unit_test(each_policy_picks_its_regions),
         cmocka_unit_test(many_checkers_keep_a_region_whose_checks_partly_fail),
         cmocka_unit_test(a_region_is_healthy_while_over_18_percent_say_so),

@@ -33,12 +33,12 @@ class Project(unittest.TestCase):
 
     def play(self, *words):
         """Returns the drill's table and its folder."""
-        drill = Drill(self.folder, *words, out=None, jobs=4, env=ENVIRONMENT).finish(PASS, UNKNOWN, SLOW)
+        drill = Drill(self.folder, *words, out=None, jobs=8, env=ENVIRONMENT).finish(PASS, UNKNOWN, SLOW)
         return drill.table, drill.out
 
     def has_eight_outages(self, names):
         """All three services let their health check read the table, and limit each call to a second or so."""
-        table, out = self.play("--routing", "checkers=1")  # 15 in each of four runs would overload two cores
+        table, out = self.play("--routing", "checkers=1")  # 15 in each of eight runs would overload two cores
         rows = {row["name"]: row for row in table["rows"] if row["began"]}
         self.assertEqual(len(rows), 8, table)
         for name in "crash", "destroyed", "hang", "dns", "lagging":

@@ -67,8 +67,10 @@ class Store(Case):
         self.assertGreater(len(paid), 30)
         twice = {key for key in paid if len({line["result"]["id"] for line in drill.ledger[key]
                                             if line["route"] == "POST /checkout" and line["result"]}) > 1}
+        # Only a crossing surely got both responses. Without the first, nothing links that order to its journey.
+        crossed = {key for key in twice if drill.journeys[key].get("crosses")}
         self.assertIn(sum(each["count"] for each in drill.problems().get("duplicates", [])),
-                      range(len(twice), len(twice | maybe_charged_twice(drill)) + 1))
+                      range(len(crossed), len(twice | maybe_charged_twice(drill)) + 1))
         path = drill.run() / "affected-operations.ndjson"
         stranded = {row["id"] for row in json_lines(path) if row["harm"] in ("stranded", "lost")} \
             if path.exists() else set()

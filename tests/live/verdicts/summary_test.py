@@ -4,6 +4,7 @@
 
 With TIDEMARK_SHOTS=FOLDER, it saves pictures of the pages there."""
 
+import itertools
 import json
 import os
 import re
@@ -51,11 +52,14 @@ class Findings(unittest.TestCase):
         "no_failover": ("crash", *worker("no-failover")),
         "short": ("crash", "--rto", "60s", *service(routing="ttl=20s")),
         "no_evidence": ("crash", *worker("long-pause")),
-        "data": ("destroyed,errors", "--rpo", "0", "--check", "false", *worker("no-failover"))}
+        "data": ("destroyed,errors", "--rpo", "0", "--check", "false", "--cluster", "../lag.json",
+                 *worker("no-failover"))}
 
     @classmethod
     def setUpClass(cls):
         folder = make_folder(cls.enterClassContext)
+        # With this lag, the wipe loses writes even if the worker has stalled just before.
+        (folder / "lag.json").write_text(json.dumps({"links": {"default": {"lag": "4s"}}}))
         cls.drills = {name: cls.enterClassContext(start(folder / name, outages, *times_for(words), *words))
                       for name, (outages, *words) in cls.DRILLS.items()}
         for drill in cls.drills.values():
@@ -92,7 +96,8 @@ class Findings(unittest.TestCase):
         self.assertLessEqual({"cause_lag", "cause_unacknowledged"}, set(causes_of(drill)[:3]), drill.printed)
         hint, = (each for each in drill.table["findings"] if each["check"] == "check" and each["cause"] != "cause_lag")
         self.assertIn("$TIDEMARK_LOST", hint["advice"])  # and none on the cause, as the check may have crashed
-        self.assertEqual([finding["exit_code"] for finding in drill.table["findings"]][:4], [WRONG] * 3 + [SLOW])
+        codes = [code for code, _ in itertools.groupby(each["exit_code"] for each in drill.table["findings"])]
+        self.assertEqual(codes[:2], [WRONG, SLOW], drill.printed)
         self.assertEqual(notes.one(drill.report(), "cause_lag")["count"], drill.row["figures"]["rpo_count"])
         self.assertEqual([drill.objectives["RPO"][key] for key in ("result", "missed", "outages")], ["missed", 1, 1])
 

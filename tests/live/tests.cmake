@@ -139,6 +139,7 @@ live_test(verdicts/drill_routing_times asan RUN verdicts/drill_routing Scaled)
 live_test(verdicts/journeys features asan RUN verdicts/journeys Correct Forms)
 live_test(verdicts/journeys_mistakes asan RUN verdicts/journeys Mistakes)
 live_test(verdicts/journeys_example release RUN verdicts/journeys Seeds.test_the_correct_store_passes_each_outage)
+set_tests_properties(live/verdicts/journeys_example PROPERTIES PROCESSORS 10) # it plays four drills at once
 live_test(verdicts/records features asan RUN verdicts/records Miswired.test_templates Metrics)
 live_test(verdicts/records_more release
           RUN verdicts/records Miswired.test_the_cdk Miswired.test_terraform Checks Runbook)

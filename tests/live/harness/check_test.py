@@ -139,6 +139,20 @@ class SmallProject(unittest.TestCase):
             self.write({"check": script.replace("stage_unit() {", broken)})
             self.ends(self.start(), 1, "1 passed, 1 failed, 0 skipped")
 
+    def test_a_build_that_is_killed_fails(self):
+        script = (self.root / "check").read_text()
+        self.write({"check": script.replace("build_preset() {", "build_preset() { kill -KILL $BASHPID;")})
+        self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped")
+
+    def test_a_record_has_the_processor_time_and_keeps_the_tests_that_were_left_out(self):
+        self.write({"tests/timings/test.txt": "gone 1 9\nleft 1 8 7\n", "build/check/times-deep.txt": "",
+                    "build/check/any.left-out": "left\n"})
+        self.scripts(two="sleep 1; echo 0m0.0s 0m0.0s; echo 1m2.4s 0m3.4s")
+        self.ends(self.start("check"), 0, "3 passed, 0 failed, 0 skipped")
+        subprocess.run([self.root / "tests/timings.py", "record"], check=True)
+        rows = {name: busy for name, _, _, *busy in map(str.split, (self.root / "tests/timings/test.txt").open())}
+        self.assertEqual([rows.get(name) for name in ("gone", "left", "two")], [None, ["7"], ["66"]])
+
     def test_no_test_runs_after_a_failed_build(self):
         self.write({"build.sh": "echo a mistake; exit 1"})
         self.assertIn("a mistake", self.ends(self.start(), 1, "0 passed, 1 failed, 0 skipped"))

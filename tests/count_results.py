@@ -3,8 +3,8 @@
 """Counts the results in ctest's JUnit file, for ./check: count_results.py FILE
 
 It prints the numbers of passed, failed and skipped tests. A program that ends with `NAME: N passed, N failed,
-N skipped` counts as that many tests, and any other as one. Each case that cmocka skips counts too.
-Failures and the reasons of skips go to standard error."""
+N skipped` counts as that many tests, and any other as one. A live test must end so.
+Each case that cmocka skips counts too. Failures and the reasons of skips go to standard error."""
 
 import re
 import sys
@@ -34,6 +34,8 @@ def count_case(case: tree.Element) -> tuple[int, int, int]:
             status, output = "fail", output + "\nThe program ended before its last case.\n"
         elif re.search(r"^\[  (FAILED|ERROR ) +\]", output, re.M):
             status = "fail"
+    if name.startswith("live/") and not closing:
+        status, output = "fail", output + "\nThe program printed no closing line. Does it call lib.cluster.main?\n"
     if status != "run" or failed:
         print(f"FAILED: {name}\n{output[-OUTPUT_SHOWN:] or excuse}", file=sys.stderr)
         return passed, max(failed, 1), skipped

@@ -242,7 +242,8 @@ rule_tests_registered() { # CMake finds tests by their names: others would never
 }
 
 rule_test_imports() { # what tests share lies in tests/live/lib
-    files py | xargs grep -nE '^ *(from|import) [a-z_., ]*[a-z0-9]_test\b' | sed 's|$|  (move it to tests/live/lib)|'
+    files py | xargs grep -nE '^ *(from [a-z0-9_.]+( import [A-Za-z0-9_, (]*)?|import [a-z0-9_., ]*)_test\b' |
+        sed 's|$|  (move it to tests/live/lib)|'
 }
 
 rule_opening() { # a file, or its header, opens with the idea
@@ -359,6 +360,7 @@ if [[ -n $self_test ]]; then
         count "self-test of $rule" "$( ((after > before)) || echo "a planted violation was not seen")"
     done
 elif [[ -n $only ]]; then
+    [[ " ${rules[*]} " == *" $only "* ]] || { echo "There is no rule $only. The rules: ${rules[*]}" >&2 && exit 2; }
     run_rule "$only"
 else
     for rule in "${rules[@]}"; do run_rule "$rule"; done

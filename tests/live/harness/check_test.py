@@ -4,6 +4,7 @@
 
 A copy of the script runs on a small project, with the real CMake, ninja and ctest."""
 
+import ast
 import json
 import os
 import re
@@ -18,7 +19,7 @@ from pathlib import Path
 import yaml
 
 from lib import inheritance
-from lib.cluster import BUILD, DEADLINE, ROOT, main, wait_until
+from lib.cluster import BUILD, DEADLINE, LIVE, ROOT, main, wait_until
 from lib.processes import is_running
 
 COPIED = ("check", ".ci/run", ".ci/progress.sh", ".ci/cache.sh", "tests/count_results.py", "tests/timings.py",
@@ -108,6 +109,11 @@ class SmallProject(unittest.TestCase):
         self.scripts(early_test="echo '[ RUN      ] first'")
         self.assertIn("ended before its last case", self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped"))
         self.scripts(early_test="echo '[  FAILED  ] first'")
+        self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped")
+
+    def test_a_live_test_without_a_closing_line_fails(self):
+        self.write({"CMakeLists.txt": PROJECT + "script(live/silent unit)"})
+        self.scripts(**{"live/silent": ""})
         self.ends(self.start("unit"), 1, "2 passed, 1 failed, 0 skipped")
 
     def test_packages_for_tests_are_installed_beside_the_build_and_before_any_test(self):
@@ -265,15 +271,29 @@ class ThisTree(unittest.TestCase):
                               ["check", *re.findall(r"^ +(\w+) +deep ", usage, re.M)])
         self.assertEqual({job["needs"] for job in jobs.values()}, {"check"})
 
+    def list_tests(self, *options):
+        with tempfile.TemporaryDirectory() as folder:  # ctest rewrites the log of the folder that it is given
+            Path(folder, "CTestTestfile.cmake").write_text(f'subdirs("{os.path.abspath(BUILD)}")')
+            listing = subprocess.check_output(["ctest", "--test-dir", folder, "--show-only=json-v1", *options])
+        return {test["name"]: test.get("command", []) for test in json.loads(listing)["tests"]}
+
     def test_every_test_has_a_label_that_a_stage_runs(self):
         script = Path(ROOT, "check").read_text()
         chosen = "|".join(re.findall(r"run_(?:ctest|share \S+ \S+) \w+ [\w-]+ -L '(.*?)'", script))
-        with tempfile.TemporaryDirectory() as folder:  # ctest rewrites the log of the folder that it is given
-            Path(folder, "CTestTestfile.cmake").write_text(f'subdirs("{os.path.abspath(BUILD)}")')
-            listed = lambda *options: [test["name"] for test in json.loads(subprocess.check_output(
-                ["ctest", "--test-dir", folder, "--show-only=json-v1", *options]))["tests"]]
-            self.assertIn("live/dynamodb/api", listed("-L", chosen))
-            self.assertEqual(listed("-LE", chosen), [])
+        self.assertIn("live/dynamodb/api", self.list_tests("-L", chosen))
+        self.assertEqual(self.list_tests("-LE", chosen), {})
+
+    def test_every_class_of_a_file_that_runs_by_classes_is_named(self):
+        commands = [*map(" ".join, self.list_tests().values()),
+                    *Path(ROOT, "tests/long_runs.cmake").read_text().replace(")", "").splitlines()]
+        for path in Path(LIVE).glob("*/*_test.py"):
+            pattern = rf"/{path.parent.name}/{path.name}\b(.*)"
+            runs = [re.findall(r" ([A-Z]\w*)", found[1]) for each in commands if (found := re.search(pattern, each))]
+            classes = [node for node in ast.parse(path.read_text()).body if isinstance(node, ast.ClassDef)]
+            bases = {ast.unparse(base) for node in classes for base in node.bases}
+            with_cases = {node.name for node in classes if "def test_" in ast.unparse(node)}
+            if runs and all(runs):
+                self.assertEqual(with_cases - bases - set(sum(runs, [])), set(), f"nothing runs these of {path}")
 
 
 if __name__ == "__main__":

@@ -52,7 +52,11 @@ class Drill:
     def finish(self, *codes, timeout=10 * DEADLINE):
         """Waits for the end, and returns the drill. If there are codes, it must exit with one of them."""
         with self:
-            self.code = self.process.wait(timeout)
+            try:
+                self.code = self.process.wait(timeout)
+            except subprocess.TimeoutExpired as error:
+                error.add_note(self.printed)
+                raise
         assert not codes or self.code in codes, f"exit code {self.code} in place of {codes}:\n{self.printed}"
         assert "Sanitizer" not in self.printed, self.printed
         return self

@@ -6,8 +6,8 @@ Without that variable, the share is everything.
     share.py files <NAMES           prints the lines of the share
     share.py others TIMINGS <JSON   prints the tests of `ctest --show-only=json-v1` that are not in the share
 
-A share is every third entry of a list, and the hash chooses where to begin. So three shares cover the list. Tests are
-ordered by their recorded times first, so that all shares take about equally long."""
+A share is every third entry of a list, and the hash chooses where to begin. So the three possible shares cover the
+list. Tests are ordered by their recorded times first, so that all shares take about equally long."""
 
 import json
 import os

@@ -139,7 +139,12 @@ live_test(verdicts/drill_routing_times asan RUN verdicts/drill_routing Scaled)
 live_test(verdicts/journeys features asan RUN verdicts/journeys Correct Forms)
 live_test(verdicts/journeys_mistakes asan RUN verdicts/journeys Mistakes)
 live_test(verdicts/journeys_example release RUN verdicts/journeys Seeds.test_the_correct_store_passes_each_outage)
-set_tests_properties(live/verdicts/journeys_example PROPERTIES PROCESSORS 10) # it plays four drills at once
+# Each plays several drills of the store at once, whose requests would queue up on busy cores.
+foreach(name journeys_example journeys_mistakes)
+  if(TEST live/verdicts/${name})
+    set_tests_properties(live/verdicts/${name} PROPERTIES PROCESSORS 10)
+  endif()
+endforeach()
 live_test(verdicts/records features asan RUN verdicts/records Miswired.test_templates Metrics)
 live_test(verdicts/records_more release
           RUN verdicts/records Miswired.test_the_cdk Miswired.test_terraform Checks Runbook)

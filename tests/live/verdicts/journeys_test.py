@@ -134,7 +134,8 @@ class Mistakes(Store):
 
     def test_a_step_that_stores_nothing_is_a_drop_even_if_a_later_step_fails(self):
         with ThreadPoolExecutor(2) as pool:
-            correct = pool.submit(self.play, "reserves", *SHORT, "--after", "8s", retry="2s")
+            # This retry is too short for a second try, so the checkouts at the outage's start fail.
+            correct = pool.submit(self.play, "reserves", *SHORT, "--after", "8s", retry="100ms")
             drill = self.play("swallows", *SHORT, "--after", "8s", retry="2s", outage="dns")
         sent = {line["id"]: line["sent"] for line in drill.ledger["swallowed"]}
         dropped = {key: sent[item] for key in drill.journeys for line in drill.ledger[key]

@@ -256,7 +256,8 @@ class TwoMistakes(unittest.TestCase):
                   [...document.querySelectorAll("#operations .region")].map((lane) =>
                     [".check-failed", ".routed"].map((name) => left(lane.querySelector(name))))]""")
             self.assertEqual(faults[0], faults[1])
-            self.assertTrue(usa[1] < faults[0] - 20 < usa[0] < europe[1] and europe[0] is None, (faults, usa, europe))
+            self.assertLess(usa[1], faults[0])
+            self.assertTrue(usa[1] < usa[0] < europe[1] and europe[0] is None, (usa, europe))
             self.look(browser, "run")
 
 

@@ -39,6 +39,7 @@ def reset() -> None:
     # No test needs a public authority. Reading them all would double the time of each start of Node or boto3.
     os.environ["SSL_CERT_FILE"] = os.devnull
     os.environ["GOGC"] = "400"  # Go's compiler and linker would spend a quarter of their time in the collector
+    os.environ["PYTHONUNBUFFERED"] = "1"  # so a program's output and its errors reach a log in their order
     os.environ.update({DONE: "1", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull,
                        "AWS_EC2_METADATA_DISABLED": "true"})
 

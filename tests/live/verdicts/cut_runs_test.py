@@ -31,13 +31,15 @@ TABLE = {"TableName": "orders", "BillingMode": "PAY_PER_REQUEST", "Replicas": [{
          "AttributeDefinitions": [{"AttributeName": "pk", "AttributeType": "S"}],
          "KeySchema": [{"AttributeName": "pk", "KeyType": "HASH"}],
          "StreamSpecification": {"StreamViewType": "NEW_AND_OLD_IMAGES"}}
-# Fails over at once, and logs the time and the Region of each success.
+# Fails over at once, and logs the time and the Region of each success. A signal cannot cut a line of one write.
 WRITER = f"""
 import itertools, json, os, time, urllib.request
 def report(**line):
     with open(os.environ["TIDEMARK_OPERATIONS"], "a") as file:
         file.write(json.dumps(line) + chr(10))
-print(time.monotonic(), "start", flush=True)
+def log(word):
+    os.write(1, ("%r %s" % (time.monotonic(), word) + chr(10)).encode())
+log("start")
 for number in itertools.count():
     report(id=number, start=time.time())
     body = json.dumps(dict(TableName="orders", Item=dict(pk=dict(S=str(number))))).encode()
@@ -48,7 +50,7 @@ for number in itertools.count():
             urllib.request.urlopen(urllib.request.Request(os.environ["TIDEMARK_ENDPOINT"], body, headers)).close()
         except OSError:
             continue
-        print(time.monotonic(), region, flush=True)
+        log(region)
         report(id=number, end=time.time(), ok=True)
         break
     else:

@@ -247,7 +247,8 @@ class Outcomes(Runs):
         routing = "quick,interval=300ms,checkers=1,ttl=500ms,stragglers=0.001,straggle=1m"
         self.start_drill("crash", "--request", "POST /add/{id}/a", "--rate", "34", "--routing", routing,
                          "--for", "5s", "--after", "1s").finish()
-        moved = {int(each["id"][-12:], 16) % 17 for each in self.operations("crash") if each.get("region") == EUROPE}
+        moved = {int(each["id"][-12:], 16) % 17 for each in self.operations("crash")
+                 if each["outcome"] == "ok" and each["region"] == EUROPE}
         self.assertEqual(len(moved), 16)
 
 

@@ -31,6 +31,10 @@ CORRECT = ["idempotent", "verified", "transaction", "batched", "deferred", "stoc
 OUTAGES = ["errors", "hang", "errors", "dns", "crash", "errors", "slow", "destroyed", "isolated", "errors"]
 
 
+class Stalled(Exception):
+    """The load stood still before the outage, so the writes that a script wants to lose had time to replicate."""
+
+
 class Run:
     """One outage of the shop, which is too short for a recovery. `chaos recheck` must give the same answer."""
 
@@ -62,6 +66,11 @@ class Run:
         notes.check_explained(report)
         return report, json_lines(folder / FILE) if (folder / FILE).exists() else []
 
+    def require_losses(self):
+        if notes.every(self.report, "rate_missed") and len(self.affected) <= 3:
+            raise Stalled
+        return self
+
     def named(self, harm, doubtful=False):
         return {line["id"] for line in self.affected if (line["harm"], line["doubtful"]) == (harm, doubtful)}
 
@@ -77,7 +86,7 @@ def lost_orders(folder, seed):
     draw = random.Random(seed)
     styles = ["plain", "idempotent", "transaction", "batched"]
     run = Run(folder, "destroyed", styles, READ_BACK, f"--seed={seed}", f"--before={draw.randrange(1500, 2500)}ms",
-              "--after=1s", lag_ms=draw.randrange(500, 1200))
+              "--after=1s", lag_ms=draw.randrange(500, 1200)).require_losses()
     lost = run.noted("absent")
     expect.assertGreater(len(lost), 3)
     lacks_order = {line["id"] for line in run.affected if any(item["table"] == "orders" for item in line["items"])}
@@ -94,14 +103,14 @@ def lost_orders(folder, seed):
 
 def lost_list(folder):
     """A lost write holds the ids of all earlier orders too, but these are not lost."""
-    run = Run(folder, "destroyed", ["listed"], "--after=1s", lag_ms=800)
+    run = Run(folder, "destroyed", ["listed"], "--after=1s", lag_ms=800).require_losses()
     lost = sorted(json_lines(run.out / "lost.ndjson"), key=lambda write: write["at_ns"])
     expect.assertGreater(len(lost[0]["operation_ids"]), 1)
     expect.assertEqual(run.named("lost"), {write["operation_ids"][-1] for write in lost} & set(run.confirmed))
 
 
 def stranded_orders(folder):
-    run = Run(folder, "crash", ["plain"], READ_BACK, lag_ms=800)
+    run = Run(folder, "crash", ["plain"], READ_BACK, lag_ms=800).require_losses()
     expect.assertEqual(run.noted("absent"), set())
     expect.assertEqual({line["harm"] for line in run.affected}, {"stranded"})
     bounds = run.report["bounds"].get("stranded_count")  # a write in doubt leaves no exact figure
@@ -161,14 +170,16 @@ def correct_shop(folder, seed):
             "correct runs that are unknown": run.code == UNKNOWN}
 
 
-def play(script, *arguments):
+def play(script, *arguments, tries=3):
     """Keeps the files of a run that fails."""
     folder = Path(tempfile.mkdtemp(prefix="tidemark-affected-"))
     try:
         counts = script(folder, *arguments)
     except Exception as error:
-        error.add_note(f"The run is kept in {folder}")
-        raise
+        if not isinstance(error, Stalled) or tries == 1:
+            error.add_note(f"The run is kept in {folder}")
+            raise
+        counts = play(script, *arguments, tries=tries - 1)
     shutil.rmtree(folder)
     return counts or {}
 

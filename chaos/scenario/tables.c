@@ -488,8 +488,7 @@ static const struct field until_fields[] = {
      .type = FIELD_BOOL,
      OF(scenario_until, warm),
      .standard = "false",
-     .help = "No open request to the service is over a second old, and each request with an {id} "
-             "has succeeded six times"},
+     .help = "No open request to the service is over a second old"},
     {.key = "recovered",
      .type = FIELD_BOOL,
      OF(scenario_until, recovered),

@@ -39,7 +39,8 @@ static const struct check_finding *judge(struct replicas *model)
 {
     replicas_settle(model);
     replicas_judge(model);
-    return &model->outcome.findings[CHECK_DUPLICATES];
+    assert_int_equal(model->outcome.finding_count, 1);
+    return model->outcome.findings;
 }
 
 static void expect(struct replicas *model, enum check_result result, double least, double most)

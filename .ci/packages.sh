@@ -10,7 +10,7 @@ library_packages=(libc6-dev libuv1-dev libnghttp2-dev libhttp-parser-dev libprot
     libxxhash-dev libminizip-dev)
 # gcc calls make to spread link-time optimization over all cores.
 build_packages=(gcc ninja-build make pkgconf protobuf-c-compiler "${library_packages[@]}")
-example_packages=(python3-boto3) # for the drill of the README
+example_packages=(python3-boto3 python3-venv) # for the drill of the README, and for the emulator
 postgresql_packages=(libpq-dev libpq5)
 deb_packages=(dpkg-dev file)
 portable_packages=(libsnappy-dev g++) # g++ brings the libstdc++.a of this release of Debian

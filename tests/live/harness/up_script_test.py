@@ -92,6 +92,18 @@ class UpScript(unittest.TestCase):
         self.assertRegex(output, "asked for install .* clang-22\n")
         self.assertNotIn(BUILD_BEGAN, output)
 
+    def test_it_goes_on_without_the_emulator_and_tries_it_once(self):
+        self.wrap("cmake", '[ "$1" != --build ] || { cd "$2"; echo "echo started; exit 1" >tidemark; exit; }')
+        for name in "cp", "rm":
+            (self.tools / name).symlink_to(shutil.which(name))
+        self.wrap("python3", f'[ "$2" != venv ] || {{ mkdir "$4"; echo >>{self.clone}/tries; exit 1; }}')
+        (self.clone / "build/release").mkdir(parents=True)
+        (self.clone / "build/release/tidemark").touch(0o755)
+        for _ in range(2):
+            self.assertIn("started", self.up())
+            self.assertEqual((self.clone / "tries").read_text(), "\n")
+            self.assertFalse((self.clone / "build/release/emulator").exists())
+
     def test_macos_is_sent_to_the_container(self):
         self.wrap("uname", "echo Darwin; exit")
         self.assertIn("docs/start/macos-and-windows.md", self.up())

@@ -257,7 +257,7 @@ struct server *server_listen(struct loop *loop, const char *address,
     server->pool.loop = loop;
     check(uv_timer_init(&loop->uv, &server->sweep) == 0);
     server->sweep.data = server;
-    if (!start_listening(server, address, error, error_len)) {
+    if (address != NULL && !start_listening(server, address, error, error_len)) {
         server_close(server);
         return NULL;
     }

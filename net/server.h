@@ -91,8 +91,8 @@ struct server_stats {
     uint64_t connections, accepted, refused, requests, timeouts;
 };
 
-/* address: "127.0.0.1:8001"; port 0 takes a free one. On failure returns NULL and writes the reason
- * (at most error_len) into error. */
+/* address: "127.0.0.1:8001"; port 0 takes a free one, and NULL leaves all to server_add_listener.
+ * On failure returns NULL and writes the reason (at most error_len) into error. */
 [[nodiscard]] struct server *server_listen(struct loop *loop, const char *address,
                                            const struct server_limits *limits,
                                            const struct server_tls *tls,
@@ -164,6 +164,10 @@ bool exchange_has_room(struct exchange *exchange, size_t len);
  * exchange is gone afterwards. */
 void exchange_respond(struct exchange *exchange, int status, const struct http_header *headers,
                       uint32_t header_count, struct bytes body);
+/* Likewise for a HEAD request, whose answer announces a body that it lacks. */
+void exchange_respond_to_head(struct exchange *exchange, int status,
+                              const struct http_header *headers, uint32_t header_count,
+                              size_t body_len);
 /* Sends only the head of an answer, which announces a body. The exchange must not follow another
  * (exchange_follows), and can then only be aborted. An inner client gets nothing. */
 void exchange_send_head(struct exchange *exchange, int status, const struct http_header *headers,

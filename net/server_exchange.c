@@ -242,6 +242,15 @@ bool exchange_has_room(struct exchange *exchange, size_t len)
            *exchange->inner->unsent + len <= host->limits->answer_bytes_total_max;
 }
 
+void exchange_respond_to_head(struct exchange *exchange, int status,
+                              const struct http_header *headers, uint32_t header_count,
+                              size_t body_len)
+{
+    check(exchange->life.state == EXCHANGE_HANDED);
+    check(exchange->is_head);
+    respond(exchange, status, headers, header_count, (struct bytes){.len = body_len});
+}
+
 void exchange_respond(struct exchange *exchange, int status, const struct http_header *headers,
                       uint32_t header_count, struct bytes body)
 {

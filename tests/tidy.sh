@@ -84,7 +84,7 @@ leveldb/ region/process/store/store_leveldb
 libpq region/process/postgresql/libpq
 protobuf-c/ replicator/replicator_wire|region/table/description|witness/consensus_wire
 (zstd|csv)\.h region/format/
-expat\.h chaos/explore/results
+expat\.h chaos/explore/results|chaos/dependencies/cloudformation
 minizip/ chaos/aws/lambda/zip_file
 xxhash\.h conflict/base/hash
 jansson region/(api|cloud|process)|chaos/(main|base|s[ace]|t|history/.*/|checker/(m|j)|r|e|w|c[lo]|aws|f|d|sim/s)

@@ -151,8 +151,8 @@ struct aws_service {
     const char *invalid; /* the error for a bad member; NULL: ValidationException */
     size_t body_bytes_max;
     /* It answers at once, for any signed Region, and has no resources. A call's `region` is the
-     * first one, which may be dead. Only a dead Region's own host name fails. No service observes
-     * it. */
+     * first one, which may be dead. No service observes it. In a sandbox, a call to a dead
+     * Region's host name fails before it comes here. */
     bool global;
     bool shared; /* the Region serves the operations that the table lacks */
     bool (*is_off)(const struct cluster *cluster); /* then the Region serves all of them */

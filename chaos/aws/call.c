@@ -9,7 +9,6 @@
 
 #include "chaos/aws/aws_internal.h"
 #include "chaos/base/text/text.h"
-#include "chaos/cluster/aws_names.h"
 #include "chaos/tables/caller.h"
 #include "chaos/tables/plan.h"
 #include "conflict/base/hash.h"
@@ -319,17 +318,6 @@ static void begin(struct aws_region *region, const struct aws_service *service,
         run(served);
 }
 
-/* A global service has an endpoint in each Region, which dies with that Region. */
-static bool asks_dead_region(struct cluster *cluster, const struct http_request *request)
-{
-    char *host cleanup(text_release) = text_new("%.*s", (int)request->host.len, request->host.at);
-    *strchrnul(host, ':') = 0;
-    const uint16_t id = aws_names_find(host).region;
-    struct region_process *process =
-        id != REGION_ID_NONE ? cluster_find(cluster, bytes_text(region_id_name(id))) : NULL;
-    return process != NULL && (process->state == REGION_DEAD || process->end_expected);
-}
-
 bool aws_serve(struct region_process *process, struct exchange *exchange)
 {
     const struct aws_service *service = find_service(process->cluster, exchange_request(exchange));
@@ -337,11 +325,9 @@ bool aws_serve(struct region_process *process, struct exchange *exchange)
         return false;
     struct aws_region *region = aws_region_of(process);
     struct backlog *waiting = &aws_site_of(region)->waiting;
-    if (service->global ? !asks_dead_region(process->cluster, exchange_request(exchange))
-                        : region->started && !region->paused)
+    if (service->global || (region->started && !region->paused))
         begin(region, service, exchange);
-    else if (!service->global && (region->paused || region_is_arriving(process)) &&
-             waiting->count < WAITING_MAX)
+    else if ((region->paused || region_is_arriving(process)) && waiting->count < WAITING_MAX)
         check(backlog_add(waiting, exchange));
     else
         exchange_abort(exchange);

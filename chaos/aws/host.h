@@ -17,6 +17,9 @@ struct evidence;
 /* Before the door closes. */
 void aws_close(struct cluster *cluster);
 
+/* Whether one of the services has the request's operation. */
+bool aws_has_operation(const struct cluster *cluster, const struct http_request *request);
+
 /* [{region, service, text, trouble}]; NULL if there is no line. */
 json_t *aws_status(struct cluster *cluster);
 /* Later events go into this evidence too; NULL: into none. */

@@ -4,6 +4,7 @@
 #include <stdio.h>
 
 #include "chaos/aws/aws_internal.h"
+#include "chaos/aws/host.h"
 #include "chaos/base/text/text.h"
 #include "chaos/front_door/door_record.h"
 #include "chaos/front_door/door_route.h"
@@ -139,16 +140,17 @@ static struct bytes write_route(const struct http_request *request, struct buf *
 }
 
 /* `asked` gets the request's name for the operation, or its route. */
-static const struct aws_operation *find_operation(const struct aws_call *call, struct buf *asked)
+static const struct aws_operation *find_operation(const struct aws_service *service,
+                                                  const struct http_request *request,
+                                                  struct buf *asked)
 {
-    const struct http_request *request = exchange_request(call->exchange);
-    enum encoding encoding = encoding_of(call->service, request);
+    enum encoding encoding = encoding_of(service, request);
     if (encoding != REST_JSON) {
         buf_append_bytes(asked, utf8_prefix(operation_name(encoding, request), NAME_SHOWN_MAX));
-        return aws_operation_find(call->service->operations, buf_view(asked));
+        return aws_operation_find(service->operations, buf_view(asked));
     }
     (void)write_route(request, asked);
-    for (const struct aws_operation *row = call->service->operations; row->name != NULL; row++) {
+    for (const struct aws_operation *row = service->operations; row->name != NULL; row++) {
         size_t fixed = strcspn(row->route, "{");
         if (strncmp(buf_text(asked), row->route, fixed) == 0 &&
             (row->route[fixed] != 0) == (fixed < asked->len))
@@ -171,11 +173,18 @@ static void read_url(struct aws_call *call, const struct http_request *request)
             add_parameter(call, name, pair);
 }
 
+bool aws_has_operation(const struct cluster *cluster, const struct http_request *request)
+{
+    struct buf asked cleanup(buf_deinit) = {0};
+    const struct aws_service *service = aws_service_asked(cluster, request);
+    return service != NULL && find_operation(service, request, &asked) != NULL;
+}
+
 bool aws_is_served(struct aws_call *call)
 {
     const struct aws_service *service = call->service;
     struct buf asked cleanup(buf_deinit) = {0}, text cleanup(buf_deinit) = {0};
-    if (find_operation(call, &asked) != NULL)
+    if (find_operation(service, exchange_request(call->exchange), &asked) != NULL)
         return true;
     for (const struct aws_operation *row = service->operations; row->name != NULL; row++)
         buf_printf(&text, "%s, ", row->name);
@@ -214,7 +223,7 @@ bool aws_read_request(struct aws_call *call)
     if (!json_is_object(call->body))
         return aws_refuse(call, "SerializationException",
                           "The request's body is malformed, or larger than %zu bytes.", bytes_max);
-    call->operation = find_operation(call, &asked);
+    call->operation = find_operation(service, request, &asked);
     if (encoding == REST_JSON)
         read_url(call, request);
     return call->error == NULL;

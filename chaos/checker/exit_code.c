@@ -34,10 +34,26 @@ const struct outcome_check *judge_disagreement(const struct outcome *outcome)
                : NULL;
 }
 
+static bool has_problem(const struct outcome *outcome, enum scenario_check check)
+{
+    return outcome->findings[check].count > 0;
+}
+
+bool judge_blames_emulator(const struct outcome *outcome)
+{
+    blames_each(blame, outcome)
+        if (blame->kind == NEED_UNEMULATED &&
+            (has_problem(outcome, CHECK_RECOVERY) || has_problem(outcome, CHECK_CRASHES) ||
+             has_problem(outcome, CHECK_RESPONSES)))
+            return true;
+    return evidence_has_event(outcome->evidence, EVIDENCE_EMULATOR_MISSING) &&
+           has_problem(outcome, CHECK_TRIGGERS);
+}
+
 static bool has_error(const struct outcome *outcome)
 {
     return outcome->evidence->harness != NULL || judge_disagreement(outcome) != NULL ||
-           judge_dud(outcome) != NULL;
+           judge_dud(outcome) != NULL || judge_blames_emulator(outcome);
 }
 
 /* ---- One problem ---- */

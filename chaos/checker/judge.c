@@ -366,5 +366,6 @@ void outcome_judge(const struct evidence *evidence, uint64_t (*now_ns)(void), st
     measure_operations_outages(outcome);
     (void)try_check(&judge, CHECKER_OPERATIONS, affected_judge);
     measure_weak_order(outcome);
+    blame_find(outcome);
     judge_conclude(outcome);
 }

@@ -20,6 +20,8 @@ enum outcome_exit judge_graver(enum outcome_exit a, enum outcome_exit b);
 enum objective_kind judge_objective_of(enum scenario_metric metric);
 /* Finds the first fault that fails the run because it did nothing; or returns NULL. */
 const struct evidence_fault *judge_dud(const struct outcome *outcome);
+/* Whether a missing or slow emulator may be why a check has a problem. */
+bool judge_blames_emulator(const struct outcome *outcome);
 /* Whether the checker's verdict is a problem that no waiver covers. */
 bool judge_checker_counts(const struct outcome *outcome, const struct outcome_check *checker);
 /* Finds the first such checker with this verdict; or returns NULL. */

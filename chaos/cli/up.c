@@ -34,6 +34,7 @@
 #include "chaos/control/control.h"
 #include "chaos/control/monitor/recorder.h"
 #include "chaos/control/render/render.h"
+#include "chaos/dependencies/dependencies.h"
 #include "chaos/explore/explore_api.h"
 #include "chaos/front_door/door.h"
 #include "chaos/history/journal/folder.h"
@@ -71,6 +72,8 @@ struct up {
     struct control *control;
     struct recorder *recorder;
     struct table_plans *plans;
+    struct dependencies *dependencies;
+    bool is_loading;         /* the templates, first into the emulator and then into the Regions */
     struct table_load *load; /* NULL: none has begun */
     struct baseline_wait first_baseline;
     struct cluster_wait service_wait;
@@ -325,12 +328,38 @@ static void on_loaded(void *context, const char *error)
     stop(up);
 }
 
-static void load_tables(struct up *up)
+static void on_deployed(void *context, const char *error)
 {
+    struct up *up = context;
+    json_t *left_out cleanup(json_release) = dependencies_list_left_out(up->dependencies);
     char door[ADDRESS_MAX], control[ADDRESS_MAX];
+    if (up->cluster.stopping)
+        return;
+    json_each(sentence, left_out)
+        fprintf(stderr, "tidemark: %s\n", json_string_value(sentence));
+    if (error != NULL) {
+        on_loaded(up, error);
+        return;
+    }
     control_find_addresses(up->control, door, control);
     up->load = load_start(&up->loop, (struct caller_addresses){door, control, up->cluster.auth.key},
                           up->plans, on_loaded, up);
+}
+
+static void load_tables(struct up *up)
+{
+    up->is_loading = true;
+    if (!dependencies_deploy(up->dependencies, on_deployed))
+        on_deployed(up, NULL);
+}
+
+static void on_emulator_failed(void *context, const char *reason)
+{
+    struct up *up = context;
+    if (up->control->starting && !up->cluster.stopping)
+        on_loaded(up, reason);
+    else
+        fprintf(stderr, "tidemark: %s\n", reason);
 }
 
 static void on_changed(void *context, struct region_process *region, const char *line)
@@ -362,7 +391,7 @@ static void on_changed(void *context, struct region_process *region, const char 
             return;
     if (plans_are_empty(up->plans))
         finish_start(up);
-    else if (up->load == NULL) /* else the load has started this Region */
+    else if (!up->is_loading) /* else the load has started this Region */
         load_tables(up);
 }
 
@@ -439,9 +468,13 @@ static bool open_service(struct up *up, struct buf *error)
     const struct instances_config service = {
         &up->cluster,       &programs, up->data,
         on_service_changed, up,        sandbox_instance_networks(up->cluster.sandbox)};
+    const struct dependencies_config dependencies = {
+        &up->cluster,       up->door,     up->data, up->plans->emulated.are_any,
+        on_emulator_failed, .context = up};
     return deployment_check(up->config, NULL, error) && instances_open(&service, error) &&
            function_hosts_open(&service, error) &&
-           sandbox_forward_balancer(up->cluster.sandbox, error);
+           sandbox_forward_balancer(up->cluster.sandbox, error) &&
+           dependencies_open(&dependencies, error, &up->dependencies);
 }
 
 static bool start(struct up *up, struct buf *error)
@@ -491,6 +524,7 @@ static void serve(struct up *up, struct buf *error)
     if (!up->cluster.stopping || !cluster_stopped(&up->cluster))
         loop_run(&up->loop);
     load_free(up->load);
+    dependencies_close(up->dependencies);
     instances_close(up->cluster.instances);
     if (up->explore != NULL)
         explore_api_close(up->explore);

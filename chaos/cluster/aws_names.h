@@ -2,20 +2,30 @@
 #ifndef CLUSTER_AWS_NAMES_H
 #define CLUSTER_AWS_NAMES_H
 
-/* The host names that AWS has for the services that a cluster serves. Certificates and the
- * sandbox's resolver both use this table, so each name that resolves also verifies. */
+/* Tells what a host name of AWS stands for, and to which Region it belongs. Certificates and the
+ * sandbox's resolver both ask here, so each name that resolves also verifies. */
 
 #include "conflict/region_id.h"
 
-struct aws_name {
-    uint16_t region; /* REGION_ID_NONE: it is no such name */
-    bool dynamodb;   /* with its streams and searches */
+enum aws_name_kind {
+    AWS_NAME_NONE,        /* no name of AWS, or that of a server such as a database */
+    AWS_NAME_DYNAMODB,    /* with its streams and searches */
+    AWS_NAME_SIMULATED,   /* a service of chaos/aws */
+    AWS_NAME_APPLICATION, /* a user's API, function URL or load balancer */
+    AWS_NAME_OTHER
 };
 
-struct aws_name aws_names_find(const char *host);
-/* Appends the Region's names, each with a NUL. "*" stands for one label, such as an account. */
-void aws_names_list(uint16_t region, struct buf *to);
-/* Appends only the most used ones, of which one certificate can hold those of all Regions. */
+struct aws_name {
+    enum aws_name_kind kind;
+    uint16_t region;      /* REGION_ID_NONE: it is a global name of another partition */
+    bool is_global;       /* it names no Region */
+    struct bytes service; /* all that stands before the Region or the domain */
+};
+
+/* `host` may have a port and a last dot. */
+struct aws_name aws_names_find(struct bytes host);
+/* Appends the most used names of the Region, each with a NUL. One certificate can hold those of all
+ * Regions. "*" stands for one label, such as an account. */
 void aws_names_list_common(uint16_t region, struct buf *to);
 
 #endif

@@ -224,6 +224,14 @@ static inline void region_notify(struct region_process *region, enum region_noti
         region->cluster->aws->notice(region, notice);
 }
 
+/* Whether it has died, or starts again. NULL stands for a Region outside the cluster, which never
+ * does. */
+static inline bool region_is_down(const struct region_process *region)
+{
+    return region != NULL && (region->end_expected || region->state == REGION_DEAD ||
+                              (region->state == REGION_STARTING && region->starts > 1));
+}
+
 /* Told once the region is dead or running, as asked, or can't become so. */
 struct cluster_wait {
     struct list link;

@@ -38,10 +38,10 @@ static void add_region_hosts(struct buf *hosts, uint16_t region)
     aws_names_list_common(region, hosts);
 }
 
-static uint16_t find_region(const char *host)
+static bool is_served(const char *host)
 {
-    _Static_assert((int)REGION_ID_MAX < ISSUER_GROUPS_MAX, "each Region is a group");
-    return aws_names_find(host).region;
+    const enum aws_name_kind kind = aws_names_find(bytes_text(host)).kind;
+    return kind == AWS_NAME_DYNAMODB || kind == AWS_NAME_SIMULATED;
 }
 
 static void list_hosts(const struct config *config, struct buf *hosts)
@@ -64,9 +64,9 @@ static bool issue_for_clients(struct cluster_tls *tls, const struct config *conf
                               const char *directory, struct buf *error)
 {
     struct buf hosts cleanup(buf_deinit) = {0};
+    struct certificate *authority = &tls->clients_authority;
     tls->issuer = xmalloc(sizeof(*tls->issuer));
-    *tls->issuer = (struct issuer){.find_group = find_region, .list_hosts = aws_names_list};
-    struct certificate *authority = &tls->issuer->authority;
+    *tls->issuer = (struct issuer){authority, .is_ours = is_served};
     if (!make_directory(directory, error))
         return false;
     if (!certificate_load_authority(directory, TLS_CA_FILE, CA_KEY_FILE, authority)) {
@@ -175,6 +175,7 @@ void cluster_tls_deinit(struct cluster_tls *tls)
     if (tls->issuer != NULL)
         issuer_deinit(tls->issuer);
     free(tls->issuer);
+    certificate_deinit(&tls->clients_authority);
     free(tls->peers_directory);
     certificate_deinit(&tls->peers_authority);
 }

@@ -24,6 +24,7 @@ struct cluster_tls {
     char *door_certificate_file,
         *door_key_file;    /* the same, but also for a sandbox without --tls */
     struct issuer *issuer; /* for AWS's rarer names; NULL: the CA is not ours */
+    struct certificate clients_authority;
 
     char *peers_directory; /* NULL: no mutual TLS */
     struct certificate peers_authority;

@@ -12,7 +12,7 @@ const struct drill_outage drill_outages[DRILL_OUTAGE_COUNT] = {
      DRILL_MUST_MOVE, .fault = KILL},
     {{"destroyed", "the Region dies, and loses its data", .judges_rpo = true,
       .fails_connects = true},
-     DRILL_MUST_MOVE, .fault = FAULT("do": "disk.wipe")},
+     DRILL_MUST_MOVE, .fault = FAULT("do": "disk.wipe"), .scales_out = true},
     {{"hang", "calls to DynamoDB get no response", .fails_connects = true},
      DRILL_MUST_MOVE, FAULT("do": "client.block", "how": "blackhole"), .needs_sandbox = true},
     {{"dns", "DynamoDB's DNS fails, and replication lags", .fails_connects = true},

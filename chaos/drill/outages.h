@@ -16,6 +16,7 @@ struct drill_outage {
     const char *earlier_fault; /* begins ten seconds before; may be NULL */
     const char *lag;    /* holds meanwhile on replication from and to the Region; may be NULL */
     bool needs_sandbox; /* its point is that connects or lookups fail */
+    bool scales_out;    /* once users have moved, a standby that needs the Region starts anew */
 };
 
 enum { DRILL_CRASH, DRILL_DESTROYED, DRILL_OUTAGE_COUNT = 8 };

@@ -24,6 +24,7 @@ struct drill_runbook {
 struct drill_times {
     struct phrase down, after; /* the second counts from the end of a runbook's failback */
     uint64_t overtime_ms;      /* by which an outage runs on while users have not recovered */
+    uint64_t scale_out_ms;     /* which a further instance may take; 0: none can start */
     uint64_t early_ms;         /* by which the last phase is shorter if users are back at once */
 };
 

@@ -310,6 +310,14 @@ static void put_loss(const struct drill_plan *plan, const struct drill_outage *o
         to);
 }
 
+/* Returns how long the outage may go on for a further instance, or 0 if it starts none. */
+static uint64_t scale_out_ms(const struct drill_plan *plan, const struct drill_outage *outage)
+{
+    return outage->scales_out && json_get_flag(json_object_get(plan->parts, "cluster"), "sandbox")
+               ? plan->times.scale_out_ms
+               : 0;
+}
+
 static void put_after(const struct drill_plan *plan, const struct drill_outage *outage,
                       struct buf *to)
 {
@@ -341,10 +349,11 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
                           uint64_t seed, struct buf *to)
 {
     const bool has_runbook = plan->runbook.failover != NULL || plan->runbook.failback != NULL;
-    uint64_t wall_s = drill_length_ns(plan, outage) / SECOND_NS + WALL_SPARE_S +
-                      (plan->times.overtime_ms + crossing_ms(plan) + warm_up_ms(plan) +
-                       (has_runbook ? 2 * drill_ms_of(plan->runbook.timeout) : 0)) /
-                          1000;
+    uint64_t wall_s =
+        drill_length_ns(plan, outage) / SECOND_NS + WALL_SPARE_S +
+        (plan->times.overtime_ms + scale_out_ms(plan, outage) + crossing_ms(plan) +
+         warm_up_ms(plan) + (has_runbook ? 2 * drill_ms_of(plan->runbook.timeout) : 0)) /
+            1000;
     put("{\n  \"name\": ", json_string(outage->row.name), to);
     put(",\n  \"about\": ", json_string(outage->row.about), to);
     buf_printf(to, ",\n  \"seed\": %" PRIu64, seed);
@@ -376,6 +385,11 @@ void drill_write_scenario(const struct drill_plan *plan, const struct drill_outa
                       fault_of(outage->earlier_fault, plan->region, NULL)),
             to);
     put_loss(plan, outage, to);
+    if (scale_out_ms(plan, outage) > 0)
+        put(next_phase,
+            json_pack("{s:s, s:{s:b, s:o}}", "name", "scale-out", "until", "scaled_out", true,
+                      "timeout", time_of(scale_out_ms(plan, outage))),
+            to);
     put_after(plan, outage, to);
     if (crossing_ms(plan) > 0)
         put(next_phase,

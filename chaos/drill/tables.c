@@ -141,7 +141,11 @@ bool drill_fit_tables(struct drill_plan *plan, bool takes_regions, struct config
     const struct table_sources sources = {.tables = config->sources.tables,
                                           .parameters = config->sources.parameters,
                                           .replicate = config->sources.replicate};
-    if (!sources_read(&sources, &plans, &error))
+    const bool is_read = sources_read(&sources, &plans, &error);
+    if (config->account == NULL && plans.named_account != NULL &&
+        config_set(config, "account", plans.named_account, &error))
+        return drill_fit_tables(plan, takes_regions, config); /* its ARNs are no longer foreign */
+    if (!is_read)
         return drill_refuse(REFUSAL_BAD_FILE, "%s", buf_text(&error));
     plan->table_names = name_tables(&plans);
     takes_regions &= plans.first != NULL;

@@ -71,6 +71,8 @@ void drill_fit_times(struct drill_plan *plan, const struct service_settings *ser
     const uint64_t settled_ms = longer(settle_ms + SPARE_MS, DRILL_RETURNED_MS);
     const uint64_t after_ms =
         longer(service->regions != 0 ? room_ms(service_move_ns(service)) : 0, settled_ms);
+    if (service->regions != 0)
+        times->scale_out_ms = service->start_ns / MS_NS + SERVICE_TRIAL_MS_MAX + SPARE_MS;
     if (plan->down == NULL) {
         times->down = text_phrase("%.15gs", (double)down_ms / 1e3);
         times->overtime_ms = beyond(longest_wait_ms(&plan->thresholds, true), down_ms);

@@ -41,8 +41,7 @@ static void call_end(struct door_call *call)
         door_try_end(call->attempt);
     if (call->degraded != NULL)
         door_degrade_end(call);
-    if (call->crossing != NULL)
-        door_crossing_end(call);
+    crossing_free(call->crossing);
     call->door->call_count--;
     call_set_held(call, false);
     forget_half_closed(call);
@@ -250,7 +249,7 @@ static void await_arrival(struct door_call *call)
         on_arrival(&call->arrival, false);
 }
 
-static void on_request(void *context, struct exchange *exchange)
+static void serve(void *context, struct exchange *exchange)
 {
     struct door *door = context;
     if (door->route.cluster->resetting) {
@@ -283,6 +282,32 @@ static void on_request(void *context, struct exchange *exchange)
         call_begin(call);
 }
 
+static void on_request(void *context, struct exchange *exchange)
+{
+    struct door *door = context;
+    const struct door_listener_config *listener = door_listener_of(exchange);
+    if (listener == NULL || !listener->of_services || door->interceptor == NULL ||
+        !door->interceptor(door->interceptor_context, exchange))
+        serve(door, exchange);
+}
+
+void door_intercept(struct door *door, door_interceptor *interceptor, void *context)
+{
+    door->interceptor = interceptor;
+    door->interceptor_context = context;
+}
+
+void door_serve(struct door *door, struct exchange *exchange)
+{
+    serve(door, exchange);
+}
+
+void door_refuse(struct door *door, struct exchange *exchange, enum api_error error,
+                 const char *message)
+{
+    door_route_refuse_in_kind(&door->route, exchange, error, message);
+}
+
 /* Clients that have given up must not use up the door's connections. So the oldest loses its own.
  * Its call goes on, and the journal learns the outcome. */
 static void keep_half_closed(struct door *door, struct door_call *call)
@@ -303,7 +328,7 @@ static void on_abandoned(void *context, struct exchange *exchange)
 {
     struct door *door = context;
     struct door_call *call = exchange_user(exchange);
-    if (call == NULL) /* it is in the backlog, or chaos/aws has it */
+    if (call == NULL) /* it is in the backlog, or a service of AWS has it */
         return;
     door_record_leave(&call->record);
     bool goes_on = call->awaits_arrival || call->awaits_turn || door_forward_is_under_way(call);
@@ -368,7 +393,7 @@ void door_suspend(struct door *door)
 
 void door_resume(struct door *door)
 {
-    backlog_serve(&door->backlog, on_request, door);
+    backlog_serve(&door->backlog, serve, door);
 }
 
 /* ---- Life ---- */

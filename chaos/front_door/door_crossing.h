@@ -3,9 +3,7 @@
 #define FRONT_DOOR_DOOR_CROSSING_H
 
 /* In a sandbox, the front door knows in which Region an instance of the service runs. Its call to
- * another Region crosses the link: the request and the response each take the delay of their way.
- * A connection needs both ways. So the call fails while either is cut, and hangs while either
- * drops its packets. */
+ * another Region crosses the link (chaos/cluster/crossing.h). */
 
 #include "chaos/front_door/door.h"
 

@@ -12,8 +12,10 @@
  * A try can wait in each stage. It can end in each too, because its client may leave. */
 
 #include "chaos/base/os/backlog.h"
+#include "chaos/cluster/crossing.h"
 #include "chaos/front_door/door_crossing.h"
 #include "chaos/front_door/door_degrade.h"
+#include "chaos/front_door/door_endpoint.h"
 #include "chaos/front_door/door_faults.h"
 #include "chaos/front_door/door_guest.h"
 #include "chaos/front_door/door_observer.h"
@@ -104,6 +106,8 @@ struct door {
     struct door_lag *lag;
     door_observer *observer;
     bool observes_data;
+    door_interceptor *interceptor;
+    void *interceptor_context;
     struct door_calls calls_between[CLUSTER_MAX][CLUSTER_MAX]; /* by the Regions' indexes */
 };
 
@@ -124,6 +128,7 @@ struct door_call {
     struct held_response *response;
     struct degraded_call *degraded; /* NULL: no rule of door_degrade.h has hit it */
     struct crossing *crossing;      /* NULL unless it comes from another Region */
+    struct door_calls *calls;       /* that count it; NULL unless it comes from an instance */
     struct door_record record;
     struct door_try *attempt; /* NULL unless faults.active when it came */
     enum op_strike strike;    /* to ask the Region for */
@@ -198,7 +203,6 @@ void door_endpoints_update(struct door *door, const struct region_process *regio
 void door_crossing_begin(struct door_call *call);
 /* Returns what the link does now to the request or the response. It ends its own holds. */
 enum faults_verdict door_crossing_meet(struct door_call *call, bool response);
-void door_crossing_end(struct door_call *call);
 
 /* ---- door_share.c ---- */
 

@@ -208,19 +208,13 @@ static void record_service(struct door_route *route, struct exchange *exchange, 
                         API_UNKNOWN_OPERATION, buf_text(&message));
 }
 
-/* An SDK shows the text of an error only if it comes in the format of its service. */
-static void refuse_service(struct door_route *route, struct exchange *exchange)
+void door_route_refuse_in_kind(struct door_route *route, struct exchange *exchange,
+                               enum api_error error, const char *text)
 {
-    static const char text[] =
-        "This is Tidemark, which serves only DynamoDB, with the services around a table. "
-        "AWS_ENDPOINT_URL sends all AWS services here: use AWS_ENDPOINT_URL_DYNAMODB "
-        "instead. In a scenario, say "
-        "`workload: {endpoint: dynamodb}`, or set AWS_ENDPOINT_URL yourself.";
     const struct http_request *request = exchange_request(exchange);
-    const char *code = api_error_name(API_UNKNOWN_OPERATION);
+    const char *code = api_error_name(error);
     const struct envelope *xml = find_envelope(request);
     struct buf body cleanup(buf_deinit) = {0};
-    record_service(route, exchange, text);
     if (xml != NULL) {
         const struct http_header type = {bytes_literal("content-type"), bytes_literal("text/xml")};
         buf_printf(&body, "%s<Error><Code>%s</Code><Message>%s</Message></Error>%s", xml->open,
@@ -230,13 +224,24 @@ static void refuse_service(struct door_route *route, struct exchange *exchange)
         const struct http_header headers[] = {
             {bytes_literal("content-type"), bytes_literal("application/cbor")},
             {bytes_literal("smithy-protocol"), bytes_literal("rpc-v2-cbor")}};
-        json_t *error = json_pack("{s:s, s:s}", "__type", code, "message", text);
-        cbor_write(error, &body);
-        json_decref(error);
+        json_t *tree = json_pack("{s:s, s:s}", "__type", code, "message", text);
+        cbor_write(tree, &body);
+        json_decref(tree);
         exchange_respond(exchange, 400, headers, array_len(headers), buf_view(&body));
     } else {
-        door_route_response(route, exchange, API_UNKNOWN_OPERATION, text);
+        door_route_response(route, exchange, error, text);
     }
+}
+
+static void refuse_service(struct door_route *route, struct exchange *exchange)
+{
+    static const char text[] =
+        "This is Tidemark, which here serves DynamoDB and the services around a table. "
+        "AWS_ENDPOINT_URL sends all AWS services here: use AWS_ENDPOINT_URL_DYNAMODB "
+        "instead. In a scenario, say "
+        "`workload: {endpoint: dynamodb}`, or set AWS_ENDPOINT_URL yourself.";
+    record_service(route, exchange, text);
+    door_route_refuse_in_kind(route, exchange, API_UNKNOWN_OPERATION, text);
 }
 
 /* ---- Choosing ---- */

@@ -22,6 +22,10 @@ struct region_process *door_route(struct door_route *route, struct exchange *exc
 /* The door's own response, in DynamoDB's format. The request gets no row of the journal by it. */
 void door_route_response(struct door_route *route, struct exchange *exchange, enum api_error error,
                          const char *message);
+/* Likewise in the format of the request's own service, because an SDK shows no other error's text.
+ */
+void door_route_refuse_in_kind(struct door_route *route, struct exchange *exchange,
+                               enum api_error error, const char *text);
 /* Answers with a 503 a request whose Region was started on demand and does not serve. Ends its
  * record. */
 void door_route_refuse_starting(struct door_route *route, struct exchange *exchange,

@@ -170,7 +170,7 @@ NOTE(UNKNOWN_REGIONS, CAVEAT, CLUE, "Refused",
      "Check the Regions of your clients.")
 NOTE(UNKNOWN_SERVICES, WARNING, CLUE, "Refused",
      "{count} call[ was|s were] to an AWS service that Tidemark does not provide<: {names,}>.",
-     "Point the client of that service at an emulator or a mock.")
+     "Run it in the sandbox, and give that service's client no endpoint.")
 NOTE(HANDSHAKE_FAILED, WARNING, CLUE, "Refused",
      "A client's TLS handshake with Tidemark failed: {reason}.",
      "Let the client trust the certificate in $AWS_CA_BUNDLE.")
@@ -197,7 +197,8 @@ NOTE(LAG_OVERFLOW, WARNING, REMARK, "Assumed",
      "you set.", "Lower the lag, or raise `log-bytes-max` with `--limits`.")
 NOTE(UNKNOWN_NAMES, WARNING, CLUE, "Sandbox",
      "The DNS lookup of {names} failed, because the sandbox has no such name[|s].",
-     "To reach such a host, add `allow_port: NAME:PORT` to your file, or --allow-port. "
+     "To reach such a host, add `allow_port: NAME:PORT` to your file, or --allow-port. If it is "
+     "your own service in one Region, name it and its Region in `places` under `service`. "
      SANDBOX_OPT_OUT ".")
 NOTE(REFUSED_PORTS, WARNING, CLUE, "Sandbox",
      "{-ports}A connect to localhost was refused, because the server[|s] on port[|s] {ports} "
@@ -222,6 +223,21 @@ NOTE(CROSS_REGION_CALLS, FIGURE, HIDE, "Sandbox", "{count} call[|s] in all went 
 NOTE(ONE_REGION_CALLED, CAVEAT, UNTESTED, "Sandbox",
      "Your service ran in {instances}, but called DynamoDB only in {region}.",
      "Unless that is intended, make the service use the Region in AWS_REGION.")
+NOTE(NEEDS, FIGURE, HIDE, "Needs", "<{caller} calls><Your commands call{-commands}> {region}: "
+     "{calls,}<, and {more} more>.")
+NOTE(NEED, PHRASE, HIDE, "", "{call} (<at start{-only_at_start}><at start, and {-at_start}>"
+     "<{count} call[|s]>)")
+NOTE(RESOURCE_MISSING, WARNING, CLUE, "Emulator", "The call {call} found no such resource in "
+     "{region}.", "If your code needs it, define it for {region} in a template under `tables`<, or "
+     "make it in `setup`{-by_setup}>.")
+NOTE(EMULATOR_MISSING, CAVEAT, CLUE, "Emulator", "Tidemark refused {calls}, because its emulator "
+     "of AWS's other services is missing.", "Install it with this line: {line}")
+NOTE(EMULATOR_LEFT_OUT, WARNING, CLUE, "Emulator", "{event}")
+NOTE(SCALED_OUT, EVENT, HIDE, "", "a new instance of the service has served in {region}")
+NOTE(SCALE_OUT_UNTESTED, CAVEAT, UNTESTED, "Untested", "Whether your service can start in {region} "
+     "during the outage is unknown. A second instance there {failure}, although none of its calls "
+     "to the failed Region had failed.", "Read service-{region}-further.log, and let two instances "
+     "run side by side, as without a shared lock file.")
 NOTE(AWS_SERVICE, FIGURE, HIDE, "AWS", "{event}")
 NOTE(AWS_TROUBLE, WARNING, REMARK, "AWS", "{event}")
 NOTE(COMMAND_MET_FAULT, WARNING, REMARK, "Faults", "{event}")
@@ -433,6 +449,18 @@ NOTE(DIVERGED, WARNING, HIDE, "Checked", "The Regions differ in the end.")
 
 #define CAUSE(code, ...) NOTE(code, CAUSE, REASON, "Cause", __VA_ARGS__)
 #define SETUP_FIRST "Fix the set-up first: the lines under \"Set-up\" show what failed."
+NOTE(CALLER, PHRASE, HIDE, "", "<Your service in {region}><Your program{-program}><Your runbook"
+     "{-runbook}>")
+CAUSE(CAUSE_NEED, "{caller} needs {region}: its call to {call} failed, because <that Region was "
+      "down{-down}><the link to it was cut{-link}><it got a 5xx or no response{-unserved}>.",
+      "<Give each Region its own copy of that resource, and call the one in AWS_REGION. Or fall "
+      "back to such a copy when the call fails.{-of_aws}><Serve the request in the caller's own "
+      "Region when that call fails.{-of_service}><Make your runbook work without {region}. For "
+      "example, use the surviving Region's STS, and move users with ARC's routing controls, whose "
+      "endpoints it should try in turn.{-of_runbook}>")
+CAUSE(CAUSE_RESOURCE_MISSING, "{caller} called {call}, and found no such resource in {region}.",
+      "Give it a replica or a copy in {region}. If it has one on AWS, define it for {region} in "
+      "a template under `tables`<, or make it in `setup`{-by_setup}>.")
 CAUSE(CAUSE_NAME_NEVER_WORKED, "{name} never succeeded, not even before the outage.", SETUP_FIRST)
 CAUSE(CAUSE_NEVER_HEALTHY, "The health check always failed in {regions}, so the routing had no "
       "healthy Region to move users to.", SETUP_FIRST)
@@ -936,6 +964,10 @@ NOTE(CHECK_UNKNOWN, VERDICT, REASON, "", "{check}: {finding}", "<Raise `budgets.
      "or use more keys.{-search}><See the consistency checks in report.html.{-other}>")
 NOTE(INCOMPLETE, VERDICT, HIDE, "", "the exact number of missing writes is not known")
 NOTE(RUN_FAILED, VERDICT, FATAL, "", "{why}")
+NOTE(EMULATOR_BLAMED, VERDICT, FATAL, "", "your code may have failed only because the emulator of "
+     "AWS's other services <is missing{-missing}><took over 2 s for a call{-slow}>",
+     "<Install it with this line: {line}><Run the drill on a machine that is less busy, or with a "
+     "lower `rate`.{-slow}>")
 NOTE(NO_OPERATION_REPORTED, VERDICT, FATAL, "", "{why}", APPEND_LINES)
 #undef APPEND_LINES
 NOTE(THRESHOLD_REMOVED, VERDICT, REASON, "",

@@ -22,6 +22,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/run/output.h"
+#include "chaos/scenario/service.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/check.h"
 #include "conflict/base/hash.h"
@@ -46,7 +47,8 @@ static const struct {
     {"@(" SCENARIO_NAME "|seed|result.json|figures.json)?(.part)", ANY_RUN},
     {"@(events|operations|requests|journeys|lost|affected-operations).ndjson?(.part)", ANY_RUN},
     {"@(history|journal|remains).ndjson.gz?(.part)", ANY_RUN},
-    {"@(exec|setup|check|operations|step-+([0-9])|@(service|functions)-*-*-[0-9]).log", ANY_RUN},
+    {"@(exec|setup|check|operations|emulator|step-+([0-9])).log", ANY_RUN},
+    {"@(service|functions)-*-*-[0-9]?(" SERVICE_FURTHER_SUFFIX ").log", ANY_RUN},
     {"log", ANY_RUN},
     {"campaign.html", OUTPUT_RETAINED_RUN},
     {"run.log", OUTPUT_DRILL_RUN},

@@ -348,6 +348,9 @@ static void close_all(struct run *run)
     watch_free(run->watch);
     run_end_faults(run);
     load_free(run->table_load);
+    dependencies_copy_needs(run->dependencies, &run->evidence);
+    dependencies_report(run->dependencies, &run->evidence, run->ticked_ns);
+    dependencies_close(run->dependencies);
     instances_close(run->cluster.instances);
     aws_close(&run->cluster);
     if (run->door != NULL && door_handshake_failure(run->door) != NULL)
@@ -529,6 +532,7 @@ enum outcome_exit run_scenario(const struct run_options *options)
     journey_log_deinit(&run->journeys);
     request_list_deinit(&run->requests);
     mask_free(run->mask);
+    mask_free(run->wider_mask);
     free(run->program_log);
     free(run->journal);
     plans_deinit(&run->plans);

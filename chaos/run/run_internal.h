@@ -19,6 +19,7 @@
 #include "chaos/control/monitor/live_report.h"
 #include "chaos/control/monitor/recount.h"
 #include "chaos/control/monitor/watch.h"
+#include "chaos/dependencies/dependencies.h"
 #include "chaos/fault/inject.h"
 #include "chaos/front_door/door.h"
 #include "chaos/history/evidence/evidence_course.h"
@@ -139,13 +140,17 @@ struct run {
     struct outcome outcome;
     struct output output;
     struct config config;
-    struct mask *mask; /* secrets.h */
+    struct mask *mask;       /* secrets.h */
+    struct mask *wider_mask; /* likewise, with the emulator's secrets; may be NULL */
     struct loop loop;
     struct cluster cluster;
     struct pg_stores *stores; /* NULL: all Regions use LevelDB */
     struct old_owner old_owners[SCENARIO_REGIONS_MAX];
     json_t *endpoints; /* of cluster_list_endpoints */
     struct door *door;
+    struct dependencies *dependencies;
+    bool is_deployed;     /* they have the templates' resources */
+    uint32_t scaling_out; /* bits: the Regions whose further instance is being tried */
     struct control *control;
     struct console_feed feed;
     char door_address[ADDRESS_MAX], control_address[ADDRESS_MAX];
@@ -233,12 +238,14 @@ void stores_end(struct run *run);
 /* service.c */
 [[nodiscard]] bool service_configure(struct run *run, struct buf *error);
 [[nodiscard]] bool service_open(struct run *run, struct buf *error);
-/* Makes the tables, runs the set-up, and goes on with service_start. */
+/* Makes the templates' resources and tables, runs the set-up, and goes on with service_start. */
 void service_prepare(struct run *run);
+/* Takes in what the set-up has made, and goes on with service_start. */
+void service_follow_setup(struct run *run);
 /* Starts the service, and then begins the phases. */
 void service_start(struct run *run);
 
-/* setup_command.c. It goes on with service_start once its writes have replicated. */
+/* setup_command.c. It goes on with service_follow_setup once its writes have replicated. */
 void setup_command_remove_log(const struct run *run);
 void setup_command_begin(struct run *run);
 void setup_command_tick(struct run *run);
@@ -254,6 +261,11 @@ const struct logged_journey *requests_find_lacking(const struct run *run, uint64
 bool requests_copy_steps(const struct run *run, struct operation_log *to);
 /* Cuts off the open requests, and notes in the evidence how many were late. */
 void requests_end(struct run *run);
+
+/* scale_out.c */
+void scale_out_begin(struct run *run);
+/* Notes the results that have come. */
+bool scale_out_is_over(struct run *run);
 
 /* stages.c */
 void stage_enter(struct run *run, enum run_stage stage);

@@ -188,6 +188,27 @@ static void on_changed(void *context, const char *line)
     terminal_print_lines(bytes_text(line));
 }
 
+static void on_emulator_failed(void *context, const char *reason)
+{
+    run_fail(context, "%s", reason);
+}
+
+/* A process keeps the mask that it has started with. The functions start again after this. */
+static void on_secrets(void *context, const struct text_list *pairs)
+{
+    struct run *run = context;
+    struct text_list all cleanup(text_list_deinit) = {0};
+    for (uint32_t i = 0; i < pairs->count; i++)
+        text_list_add(&all, "%s", pairs->at[i]);
+    for (uint32_t i = 0; i < run->scenario->variables.count; i++)
+        text_list_add(&all, "%s", run->scenario->variables.at[i]);
+    mask_free(run->wider_mask);
+    run->cluster.mask = run->wider_mask =
+        secrets_mask_new((struct scenario_texts){(const char **)all.at, all.count},
+                         &run->scenario->workload, &run->plans);
+    workload_set_mask(run->workload, run->wider_mask);
+}
+
 bool service_open(struct run *run, struct buf *error)
 {
     const struct exec_cluster programs = {.door = run->door_address,
@@ -197,9 +218,18 @@ bool service_open(struct run *run, struct buf *error)
     const struct instances_config service = {
         &run->cluster, &programs, run->output.directory,
         on_changed,    run,       sandbox_instance_networks(run->cluster.sandbox)};
+    const struct dependencies_config dependencies = {&run->cluster,
+                                                     run->door,
+                                                     run->output.directory,
+                                                     run->plans.emulated.are_any &&
+                                                         !run->options->only_loads,
+                                                     on_emulator_failed,
+                                                     on_secrets,
+                                                     run};
     return deployment_check(&run->config, &run->requests, error) &&
            instances_open(&service, error) && function_hosts_open(&service, error) &&
-           sandbox_forward_balancer(run->cluster.sandbox, error);
+           sandbox_forward_balancer(run->cluster.sandbox, error) &&
+           dependencies_open(&dependencies, error, &run->dependencies);
 }
 
 static void on_heard(struct watch_wait *wait, bool heard)
@@ -228,6 +258,28 @@ void service_start(struct run *run)
     run->service_wait.done = on_started;
     instances_start(run->cluster.instances);
     instances_wait(run->cluster.instances, &run->service_wait);
+}
+
+static void on_deployed(void *context, const char *error)
+{
+    struct run *run = context;
+    const bool was_deployed = run->is_deployed;
+    run->is_deployed = true;
+    if (run->stage != STAGE_PREPARE)
+        return;
+    if (error != NULL)
+        run_fail(run, "the templates' resources could not be made: %.*s", (int)strcspn(error, "\n"),
+                 error);
+    else if (was_deployed)
+        service_start(run);
+    else
+        service_prepare(run);
+}
+
+void service_follow_setup(struct run *run)
+{
+    if (!dependencies_deploy(run->dependencies, on_deployed))
+        service_start(run);
 }
 
 static void on_loaded(void *context, const char *error)
@@ -294,6 +346,10 @@ void service_prepare(struct run *run)
 {
     const struct caller_addresses addresses = {run->door_address, run->control_address,
                                                run->cluster.auth.key};
+    if (!run->is_deployed && !run->options->only_loads &&
+        dependencies_deploy(run->dependencies, on_deployed))
+        return;
+    run->is_deployed = true;
     if (map_next_region(run))
         return;
     if (plans_are_empty(&run->plans))

@@ -78,7 +78,7 @@ static void on_replicated(void *context, const struct positions_result *result)
     if (result == NULL || run->stage != STAGE_PREPARE)
         return;
     if (result->gap.closed)
-        set_in_setup(run, false, service_start);
+        set_in_setup(run, false, service_follow_setup);
     else
         run_fail(run, "the writes of your set-up did not replicate within %d s",
                  REPLICATION_MS_MAX / 1000);

@@ -169,6 +169,7 @@ static void close_evidence(struct run *run)
     run->evidence_closed = true;
     program_end(run);
     requests_end(run);
+    dependencies_copy_needs(run->dependencies, &run->evidence); /* a check gets a first verdict */
     run->evidence.ended_ns = run->loop.mono_ns;
     if (run->watch != NULL)
         groups_note_open_gaps(watch_groups(run->watch), &run->evidence);
@@ -244,9 +245,8 @@ void stage_enter(struct run *run, enum run_stage stage)
     run->stage = stage;
     run->stage_ns = run->loop.mono_ns;
     run->entered = false;
+    dependencies_set_running(run->dependencies, stage == STAGE_PHASES);
     switch (stage) {
-    case STAGE_START:
-        return;
     case STAGE_PREPARE:
         progress_stage(run, "making the tables");
         workload_prepare(run->workload, PREPARE_NS, on_prepared, run);
@@ -279,6 +279,7 @@ void stage_enter(struct run *run, enum run_stage stage)
     case STAGE_RECOUNT:
         begin_recount(run);
         return;
+    case STAGE_START:
     case STAGE_HEAL: /* the engine says when */
     case STAGE_CHECK:
     case STAGE_END: /* not from within what is to be freed */

@@ -74,6 +74,7 @@ static void observe_load(struct run *run, struct engine_load *ret)
     ret->returned = instances_routing(run->cluster.instances).has_returned &&
                     !instances_are_starting(run->cluster.instances) &&
                     (run->sender == NULL || !sender_is_crossing(run->sender));
+    ret->scaled_out = scale_out_is_over(run);
     ret->calm_ns = engine_awaits_calm(engine, run->loop.mono_ns) ? find_calm(run) : UINT64_MAX;
     ret->program_ended = run->program_told;
     ret->step_done =
@@ -160,6 +161,8 @@ static void act(void *context, const struct engine_action *action)
         progress_stage(run, evidence_text(&run->evidence, "phase %s", action->phase->name));
         workload_phase(run->workload, action->phase);
         requests_set_running(run, !action->phase->idle);
+        if (action->phase->until.scaled_out)
+            scale_out_begin(run);
         if (run->options->of_options && action->phase == &run->scenario->phases[1])
             dprintf(STDOUT_FILENO, "ready\n"); /* the drill may start its next run */
         break;

@@ -77,7 +77,7 @@ static bool save_ca_bundle(const struct sandbox *sandbox, struct buf *error)
 
 bool sandbox_write_files(struct sandbox *sandbox, struct buf *error)
 {
-    const struct certificate *authority = &sandbox->cluster->tls.issuer->authority;
+    const struct certificate *authority = &sandbox->cluster->tls.clients_authority;
     struct buf nsswitch cleanup(buf_deinit) = {0}, store cleanup(buf_deinit) = {0};
     char *path cleanup(text_release) = text_new("%s/sandbox", sandbox->cluster->data);
     sandbox->directory = paths_make(path, 0755) ? realpath(path, NULL) : NULL;

@@ -82,6 +82,12 @@ static void note_dynamodb_refusal(const struct reset_watch *watch, const struct 
     }
 }
 
+bool sandbox_has_refused_further(const struct sandbox *sandbox, const struct region_process *caller,
+                                 const struct region_process *region)
+{
+    return sandbox->refusal_ns[SERVICE_REGIONS_MAX + caller->index][region->index] != 0;
+}
+
 static void on_readable(uv_poll_t *poll, int status, int events)
 {
     (void)status, (void)events;

@@ -50,16 +50,20 @@ struct dns_result sandbox_resolve(void *context, const struct dns_query *query)
 {
     const struct resolver *resolver = context;
     loop_refresh_time(resolver->sandbox->cluster->loop);
-    struct aws_name name = aws_names_find(query->name);
-    if (name.dynamodb)
+    const struct sandbox_others *others = &resolver->sandbox->of_others;
+    const struct aws_name name = aws_names_find(bytes_text(query->name));
+    if (name.kind == AWS_NAME_DYNAMODB)
         return (struct dns_result){
             true, query->type == DNS_TYPE_A ? find_dynamodb(resolver, name.region) : 0};
-    if (name.region != REGION_ID_NONE)
+    if (name.kind == AWS_NAME_SIMULATED)
         return (struct dns_result){true, SANDBOX_SERVICES_IP};
     if (sandbox_find_host(resolver->sandbox, query->name) != 0)
         return (struct dns_result){true, sandbox_find_host(resolver->sandbox, query->name)};
     if (is_local(query->name))
         return (struct dns_result){true, INADDR_LOOPBACK};
+    if (others->server != NULL && query->type != DNS_TYPE_PTR &&
+        (name.kind == AWS_NAME_OTHER || others->is_own_host(others->context, query->name)))
+        return (struct dns_result){true, SANDBOX_OTHERS_IP};
     if (query->type != DNS_TYPE_PTR)
         sandbox_note_missed(resolver->sandbox->unknown_names, query->name);
     return (struct dns_result){.exists = false};

@@ -13,7 +13,9 @@
 #include "conflict/base/alloc.h"
 
 enum { DNS_PORT = 53, HTTP_PORT = 80, HTTPS_PORT = 443 };
-enum { NETWORK_DESCRIPTORS = 5 }; /* the holder's channel, the resolver's two, and two raw ones */
+/* The holder's channel, the resolver's two, two raw ones, and two listeners of the others' server.
+ */
+enum { NETWORK_DESCRIPTORS = 7 };
 
 #define each_network(inside, sandbox)                                                              \
     for (struct network *inside = (sandbox)->networks;                                             \
@@ -43,17 +45,27 @@ static int bind_ipv6(struct network *network, const struct address *address)
 
 struct region_process *sandbox_caller(const struct sandbox *sandbox, uint32_t network)
 {
-    return network == SANDBOX_SHARED ? NULL : &sandbox->cluster->regions[network];
+    return network == SANDBOX_SHARED ? NULL
+                                     : &sandbox->cluster->regions[network % SERVICE_REGIONS_MAX];
+}
+
+static struct door_listener_config listener_in(const struct sandbox *sandbox,
+                                               const struct network *network)
+{
+    const uint32_t index = (uint32_t)(network - sandbox->networks);
+    return (struct door_listener_config){.caller = sandbox_caller(sandbox, index),
+                                         .network = network->entry.holder,
+                                         .of_further = index >= SERVICE_REGIONS_MAX &&
+                                                       index != SANDBOX_SHARED};
 }
 
 static int add_listener(struct sandbox *sandbox, const struct network *network,
-                        struct region_process *region, int fd)
+                        struct region_process *region, const struct address *address, int fd)
 {
-    const struct door_listener_config config = {
-        .fd = fd,
-        .region = region,
-        .caller = sandbox_caller(sandbox, (uint32_t)(network - sandbox->networks)),
-        .network = network->entry.holder};
+    struct door_listener_config config = listener_in(sandbox, network);
+    config.fd = fd;
+    config.region = region;
+    config.of_services = ntohl(inet_addr(address->host)) == SANDBOX_SERVICES_IP;
     return fd < 0 ? fd : door_add_listener(sandbox->door, &config);
 }
 
@@ -62,21 +74,25 @@ static bool listen_at(struct sandbox *sandbox, struct region_process *region,
 {
     each_network(network, sandbox) {
         int fd = network_bind(network, SOCK_STREAM, address);
-        if (!explain(add_listener(sandbox, network, region, fd), address, error))
+        if (!explain(add_listener(sandbox, network, region, address, fd), address, error))
             return false;
         if (region == NULL)
-            (void)add_listener(sandbox, network, NULL, bind_ipv6(network, address));
+            (void)add_listener(sandbox, network, NULL, address, bind_ipv6(network, address));
     }
     return true;
+}
+
+static struct address address_of(uint32_t ip, uint16_t port)
+{
+    struct address address = {.port = port};
+    inet_ntop(AF_INET, &(struct in_addr){htonl(ip)}, address.host, sizeof(address.host));
+    return address;
 }
 
 static bool listen_as_aws(struct sandbox *sandbox, struct region_process *region, uint32_t ip,
                           struct buf *error)
 {
-    struct address https = {.port = HTTPS_PORT};
-    inet_ntop(AF_INET, &(struct in_addr){htonl(ip)}, https.host, sizeof(https.host));
-    struct address http = https;
-    http.port = HTTP_PORT;
+    const struct address https = address_of(ip, HTTPS_PORT), http = address_of(ip, HTTP_PORT);
     return listen_at(sandbox, region, &https, error) && listen_at(sandbox, region, &http, error);
 }
 
@@ -88,6 +104,24 @@ bool sandbox_add_regions(struct sandbox *sandbox, struct buf *error)
             (!listen_as_aws(sandbox, region, (uint32_t)SANDBOX_REGIONS_IP + region->id, error) ||
              !listen_at(sandbox, region, &region->endpoint, error)))
             return false;
+    }
+    return true;
+}
+
+bool sandbox_add_others(struct sandbox *sandbox, struct sandbox_others others, struct buf *error)
+{
+    const struct address addresses[] = {address_of(SANDBOX_OTHERS_IP, HTTPS_PORT),
+                                        address_of(SANDBOX_OTHERS_IP, HTTP_PORT)};
+    sandbox->of_others = others;
+    each_network(network, sandbox) {
+        struct door_listener_config *tag = &sandbox->others[network - sandbox->networks];
+        *tag = listener_in(sandbox, network);
+        for (size_t i = 0; i < array_len(addresses); i++) {
+            int fd cleanup(file_close) = network_bind(network, SOCK_STREAM, &addresses[i]);
+            if (!explain(fd < 0 ? fd : server_add_listener(others.server, fd, tag), &addresses[i],
+                         error))
+                return false;
+        }
     }
     return true;
 }
@@ -148,8 +182,7 @@ static bool forward_allowed(struct sandbox *sandbox, const struct sandbox_port *
     struct address inside = {"127.0.0.1", allowed->port}, server = inside;
     if (*allowed->name == 0)
         return forward(sandbox, &inside, error);
-    inet_ntop(AF_INET, &(struct in_addr){htonl(sandbox_find_host(sandbox, allowed->name))},
-              inside.host, sizeof(inside.host));
+    inside = address_of(sandbox_find_host(sandbox, allowed->name), allowed->port);
     memcpy(server.host, allowed->name, sizeof(allowed->name));
     if (find_proxy(sandbox, server) != NULL)
         return true;
@@ -240,14 +273,22 @@ bool sandbox_is_allowed(struct buf *reason)
     return status == 0 || explain_ban(status, reason);
 }
 
+static bool needs_network(const struct config *config, uint32_t network)
+{
+    const struct service_settings *service = &config->service.settings;
+    const uint32_t i = network % SERVICE_REGIONS_MAX;
+    const bool has_instance = (service->regions >> i & 1) != 0 && service->addresses[i] == NULL;
+    if (network >= SERVICE_REGIONS_MAX)
+        return network == SANDBOX_SHARED ||
+               (has_instance && service->scales_out && !service->of_template);
+    return has_instance ||
+           (i < config->region_count && config_has_callers(config, config->regions[i]));
+}
+
 static bool open_networks(struct sandbox *sandbox, struct buf *error)
 {
-    const struct config *config = sandbox->cluster->config;
-    const struct service_settings *service = &config->service.settings;
     for (uint32_t i = 0; i < SANDBOX_NETWORKS; i++) {
-        if (i != SANDBOX_SHARED &&
-            !(i < config->region_count && config_has_callers(config, config->regions[i])) &&
-            ((service->regions >> i & 1) == 0 || service->addresses[i] != NULL))
+        if (!needs_network(sandbox->cluster->config, i))
             continue;
         int status = network_open(&sandbox->networks[i], sandbox->directory);
         if (status != 0)
@@ -277,11 +318,14 @@ bool sandbox_open(struct cluster *cluster, struct door *door, const struct addre
     struct descriptors *budget = &cluster->loop->descriptors;
     if (!config->sandbox)
         return true;
+    uint32_t network_count = 0;
+    for (uint32_t i = 0; i < SANDBOX_NETWORKS; i++)
+        network_count += needs_network(config, i);
     struct sandbox *sandbox = cluster->sandbox = xmalloc(sizeof(*sandbox));
     *sandbox = (struct sandbox){
         .cluster = cluster,
         .door = door,
-        .reserve = descriptors_reserve(budget, SANDBOX_NETWORKS * NETWORK_DESCRIPTORS),
+        .reserve = descriptors_reserve(budget, network_count * NETWORK_DESCRIPTORS),
         .sockets = {open_socket},
         .unknown_names = json_object(),
         .refused_ports = json_object()};

@@ -23,7 +23,7 @@ void sandbox_close(struct sandbox *sandbox);
 
 /* Returns the network of the commands that are no instances. */
 const struct network_entry *sandbox_entry(const struct sandbox *sandbox);
-/* Returns the instances' networks, by the index of the Region. */
+/* Returns the instances' networks, as struct instances_config has them. */
 struct network *sandbox_instance_networks(struct sandbox *sandbox);
 /* Returns the source of sockets for a server that may be in any of the networks, or outside. */
 struct socket_source *sandbox_sockets(struct sandbox *sandbox);
@@ -33,6 +33,19 @@ struct socket_source *sandbox_sockets(struct sandbox *sandbox);
 void sandbox_end_forward(struct sandbox *sandbox, const struct address *address);
 /* Forwards the load balancer, if the cluster has a service. */
 [[nodiscard]] bool sandbox_forward_balancer(struct sandbox *sandbox, struct buf *error);
+
+/* The server of all AWS names that the front door lacks, and of the service's own. The tag of each
+ * request is a struct door_listener_config. */
+struct sandbox_others {
+    struct server *server;
+    bool (*is_own_host)(void *context, const char *host);
+    void *context;
+};
+[[nodiscard]] bool sandbox_add_others(struct sandbox *sandbox, struct sandbox_others others,
+                                      struct buf *error);
+/* Whether the caller's further instance has been refused by the Region's DynamoDB. */
+bool sandbox_has_refused_further(const struct sandbox *sandbox, const struct region_process *caller,
+                                 const struct region_process *region);
 
 /* Whether a program has looked up a name that the sandbox lacks, or called a server outside. */
 bool sandbox_has_blocked(const struct sandbox *sandbox);

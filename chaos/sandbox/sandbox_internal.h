@@ -4,18 +4,22 @@
 
 /* Holds what the files of the sandbox share. */
 
+#include "chaos/front_door/door_endpoint.h"
 #include "chaos/sandbox/dns_server.h"
 #include "chaos/sandbox/sandbox.h"
 
-/* The networks of the instances come first, by the index of their Region. */
-enum { SANDBOX_SHARED = SERVICE_REGIONS_MAX, SANDBOX_NETWORKS };
+/* The networks of the instances come first, by the index of their Region. Those of the further
+ * instances follow. */
+enum { SANDBOX_SHARED = 2 * SERVICE_REGIONS_MAX, SANDBOX_NETWORKS };
 enum { SANDBOX_MISSED_MAX = 32 }; /* the unknown names that are kept, and the refused ports */
 
-/* 127.53.0.N is DynamoDB in the Region with the id N, 127.53.1.1 has the other services, and
- * 127.53.2.N is the host of the Nth allowed port. */
+/* 127.53.0.N is DynamoDB in the Region with the id N, 127.53.1.1 has the services of chaos/aws,
+ * 127.53.1.2 has all others and the user's own, and 127.53.2.N is the host of the Nth allowed port.
+ */
 enum {
     SANDBOX_REGIONS_IP = 0x7f350000,
     SANDBOX_SERVICES_IP = 0x7f350101,
+    SANDBOX_OTHERS_IP = 0x7f350102,
     SANDBOX_HOSTS_IP = 0x7f350201
 };
 #define SANDBOX_RESOLVER_HOST "127.0.0.1"
@@ -33,6 +37,8 @@ struct sandbox {
     struct network networks[SANDBOX_NETWORKS];
     struct resolver resolvers[SANDBOX_NETWORKS];
     struct reset_watch *reset_watches[SANDBOX_NETWORKS][2]; /* of IPv4 and IPv6; may be NULL */
+    struct door_listener_config others[SANDBOX_NETWORKS];   /* the tags of SANDBOX_OTHERS_IP */
+    struct sandbox_others of_others;
     struct descriptor_claim reserve;
     uint32_t region_count;     /* of the cluster's first Regions, which have their listeners */
     struct proxy_set forwards; /* apart from the cluster's proxies, which users can change */

@@ -242,9 +242,10 @@ static void await_users(struct engine *engine, const struct engine_input *input)
 {
     const struct scenario_until *until = &engine_phase(engine)->until;
     if (is_overdue(engine) || input->load.program_ended ||
-        (until->warm        ? !input->load.cold
-         : until->recovered ? has_recovered(engine, input->load.calm_ns)
-                            : engine->now_ns - engine->away_ns >= until->returned_ns))
+        (until->warm         ? !input->load.cold
+         : until->scaled_out ? input->load.scaled_out
+         : until->recovered  ? has_recovered(engine, input->load.calm_ns)
+                             : engine->now_ns - engine->away_ns >= until->returned_ns))
         next_phase(engine, input, false);
 }
 
@@ -297,7 +298,8 @@ static void advance_phase(struct engine *engine, const struct engine_input *inpu
         next_phase(engine, input, false);
     else if (waits && (until->homes_written != 0 || until->served || until->writes != 0))
         await_load(engine, input);
-    else if (waits && (until->warm || until->recovered || until->returned_ns != 0))
+    else if (waits &&
+             (until->warm || until->recovered || until->scaled_out || until->returned_ns != 0))
         await_users(engine, input);
     else if (waits)
         await_replicas(engine, input);

@@ -46,6 +46,7 @@ struct engine_load {
     uint64_t writes_in[SCENARIO_REGIONS_MAX]; /* likewise, of a program */
     bool served;                    /* a user's operation has succeeded since `phase_ns` */
     enum engine_wait homes_written; /* likewise; needed only while engine_awaits_homes */
+    bool scaled_out;                /* no further instance is still being tried */
     bool cold;                      /* the service is slow, or has too few successes to judge by */
     bool returned; /* all users go where they went at first, and all instances run */
     uint64_t

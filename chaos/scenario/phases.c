@@ -58,11 +58,12 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         return;
     bool others =
         until->converged || until->caught_up || until->leaders || until->homes_written != 0;
-    const int lenient = until->warm + until->recovered + (until->returned_ns != 0);
+    const int lenient =
+        until->warm + until->recovered + until->scaled_out + (until->returned_ns != 0);
     if (!others && !until->served && lenient == 0 && until->writes == 0)
         reader_fail(reader, node,
                     "nothing to wait for: expected converged, caught_up, leaders, served, warm, "
-                    "recovered, returned, writes or homes_written");
+                    "recovered, scaled_out, returned, writes or homes_written");
     if (until->homes_written != 0 && (until->converged || until->caught_up))
         reader_fail(reader, node,
                     "clients rest while a phase waits for equal Regions: give homes_written a "
@@ -74,11 +75,17 @@ void scenario_read_until(struct reader *reader, const struct node *node, void *i
         reader_fail(reader, node, "give `served` a phase of its own");
     if (until->writes != 0 && (others || until->served))
         reader_fail(reader, node, "give `writes` a phase of its own");
-    const char *key = until->warm ? "warm" : until->returned_ns != 0 ? "returned" : "recovered";
+    const char *key = until->warm               ? "warm"
+                      : until->scaled_out       ? "scaled_out"
+                      : until->returned_ns != 0 ? "returned"
+                                                : "recovered";
     if (lenient > 0 && (lenient > 1 || others || until->served || until->writes != 0))
         reader_fail(reader, node, "give `%s` a phase of its own", key);
     if (lenient > until->recovered && reader->scenario->service.regions == 0)
         reader_fail(reader, node_find(node, key), "this needs a `service`");
+    reader->scenario->service.scales_out |= until->scaled_out;
+    if (until->scaled_out && !reader->scenario->cluster.sandbox)
+        reader_fail(reader, node_find(node, key), "this needs the sandbox (`cluster.sandbox`)");
     if (until->recovered && reader->scenario->workload.kind != SCENARIO_EXEC)
         reader_fail(reader, node_find(node, "recovered"), "this needs a program (`kind: exec`)");
     if (until->served && reader->scenario->service.regions == 0)

@@ -53,8 +53,8 @@ bool sandbox_port_read(const char *text, uint32_t index, struct buf *error,
                                 "address or URL");
     else if (is_of_aws(found.name))
         return text_fail(error,
-                         "%s is a name of AWS, which the sandbox never reaches: run a "
-                         "stand-in under another name. " SANDBOX_OPT_OUT,
+                         "%s is a name of AWS, which the sandbox never reaches. AWS's APIs need no "
+                         "allowed port. For a database, run a stand-in under another name",
                          found.name);
     found.port = (uint16_t)port;
     *ret = found;

@@ -361,6 +361,7 @@ struct scenario_until {
     bool served;           /* an operation succeeds in the phase, or `writes` is met */
     bool warm;             /* no request has been open for over a second; a timeout is no failure */
     bool recovered;        /* the users' operations work again; a timeout is no failure */
+    bool scaled_out;       /* each further instance has served or failed; likewise */
     uint64_t returned_ns;  /* all users have been back for so long; a timeout is no failure */
     uint8_t homes_written; /* bits: an item of each of these homes is written in the phase */
     uint64_t writes;       /* so many are acknowledged in the phase */

@@ -6,6 +6,7 @@
 #include "chaos/scenario/fields.h"
 #include "chaos/scenario/hosted_zone.h"
 #include "conflict/base/alloc.h"
+#include "conflict/base/array.h"
 #include "conflict/base/check.h"
 #include "conflict/base/time_units.h"
 #include "conflict/region_id.h"
@@ -84,7 +85,7 @@ static void read_exec(struct reader *reader, const struct node *node, void *into
     service->exec = service->of_template ? word : program.exec;
 }
 
-/* For keys that are read together, or that only the reader of templates needs. */
+/* For keys that are read together. */
 static void read_later(struct reader *reader, const struct node *node, void *into)
 {
     (void)reader, (void)node, (void)into;
@@ -92,12 +93,22 @@ static void read_later(struct reader *reader, const struct node *node, void *int
 
 static void read_places(struct reader *reader, const struct node *map, void *into)
 {
-    (void)into;
     if (!reader_wants(reader, map, NODE_MAP, "lines such as 'eu.example.com: eu-west-1'"))
         return;
-    for (const struct node *at = map->first; at != NULL; at = at->next)
+    const char **next = arena_calloc(reader->arena, 2 * (size_t)map->count + 1, sizeof(*next));
+    ((struct service_settings *)into)->places = next;
+    for (const struct node *at = map->first; at != NULL; at = at->next) {
         if (at->text == NULL || region_id_find(bytes_text(at->text)) == REGION_ID_NONE)
             reader_fail(reader, at, "expected a Region, such as eu-west-1");
+        *next++ = at->key;
+        *next++ = at->text;
+    }
+}
+
+static void read_name(struct reader *reader, const struct node *node, void *into)
+{
+    (void)reader;
+    ((struct service_settings *)into)->name = node->text;
 }
 
 static json_t *places_schema(void)
@@ -129,7 +140,7 @@ static const struct field fields[] = {
     {"preset", FIELD_CHOICE, OF(preset), .choices = presets, .standard = "quick",
      .help = "route53 makes the defaults an interval of 30s, a timeout of 2s and a "
              "ttl of 60s. template plays the records in the files of `cluster.tables`"},
-    {"name", FIELD_CUSTOM, .read = read_later,
+    {"name", FIELD_CUSTOM, .read = read_name,
      .help = "The name that users ask, if those files route several"},
     {"places", FIELD_CUSTOM, .read = read_places, .schema = places_schema,
      .help = "The Region of a host, a file or a resource, if those files do not tell it"},

@@ -13,7 +13,9 @@
 #include "conflict/base/bytes.h"
 
 enum { SERVICE_REGIONS_MAX = 8, SERVICE_CHECKERS_MAX = 64 };
+enum { SERVICE_TRIAL_MS_MAX = 15000 }; /* for which a further instance waits for its requests */
 #define SERVICE_LOG_FORMAT "%s/service-%s.log" /* of a folder and a Region */
+#define SERVICE_FURTHER_SUFFIX "-further"      /* after the Region, for a further instance */
 #define SERVICE_OF_TEMPLATE "template" /* as its `exec`: the routes of the files of tables */
 #define SERVICE_STACKS_FORMAT "%s/.tidemark-functions/stacks.json" /* of the data directory */
 #define SERVICE_LACKS_ROUTES                                                                       \
@@ -47,6 +49,8 @@ struct service_settings {
     const struct hosted_zone *zone; /* of `records`; NULL: the policy makes one */
     const char *health;             /* a path; NULL: the port must accept */
     const char *host;               /* of the users' requests; NULL: the load balancer's address */
+    const char *name;               /* that users ask; may be NULL */
+    const char *const *places;      /* a key and its Region in turn, up to a NULL; may be NULL */
     const char *user_header;        /* NULL: each connection is a user */
     uint64_t interval_ns, timeout_ns, threshold, checkers;
     uint64_t least_on; /* routing controls, by ARC's safety rule */
@@ -54,6 +58,7 @@ struct service_settings {
     double stragglers;
     uint64_t start_ns;
     uint64_t port; /* on which each instance listens in its own network; 0: each gets a free one */
+    bool scales_out;    /* a phase waits until `scaled_out` */
     bool has_sender;    /* the workload has requests, so Tidemark plays users itself */
     bool sender_judges; /* see scenario_reads_responses */
 };

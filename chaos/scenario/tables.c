@@ -493,6 +493,12 @@ static const struct field until_fields[] = {
      OF(scenario_until, recovered),
      .standard = "false",
      .help = "The users' operations have worked for 10 s, and for half of this wait besides"},
+    {.key = "scaled_out",
+     .type = FIELD_BOOL,
+     OF(scenario_until, scaled_out),
+     .standard = "false",
+     .help = "Each Region whose service has called a Region that is down starts a further "
+             "instance, and that has served each request or has failed"},
     {.key = "returned",
      .type = FIELD_TIME,
      OF(scenario_until, returned_ns),
@@ -519,8 +525,8 @@ static const struct field until_fields[] = {
      .min = 100 * MS_NS,
      .max = 24 * HOUR_NS,
      .standard = "60s",
-     .help =
-         "The run fails when it takes longer. After `warm`, `recovered` or `returned`, it goes on"},
+     .help = "The run fails when it takes longer. After `warm`, `recovered`, `scaled_out` or "
+             "`returned`, it goes on"},
 };
 const struct shape scenario_shape_until = {until_fields, array_len(until_fields)};
 

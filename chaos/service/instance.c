@@ -50,13 +50,18 @@ bool instance_init(struct instance *instance, struct buf *error)
     instance->port_claim = -1;
     instance->external = given != NULL;
     if (!instance->external && instances->config.networks != NULL)
-        instance->network = &instances->config.networks[instance_index(instance)];
+        instance->network =
+            &instances->config
+                 .networks[instance_index(instance) + instance->is_further * SERVICE_REGIONS_MAX];
     if (instance->external)
         snprintf(instance->address, sizeof(instance->address), "%s", given);
     else if (!choose_port(instance, error))
         return false;
     else
-        unlink(instance->log = text_new(SERVICE_LOG_FORMAT, instances->config.directory, name));
+        unlink(instance->log = text_new(
+                   SERVICE_LOG_FORMAT, instances->config.directory,
+                   text_phrase("%s%s", name, instance->is_further ? SERVICE_FURTHER_SUFFIX : "")
+                       .text));
     snprintf(instance->mark, sizeof(instance->mark), "x-tidemark-region: %s\r\n", name);
     struct socket_source *sockets = instance->network != NULL ? &instance->network->sockets : NULL;
     instance->target = (struct relay_target){instance->address, instance->mark, RELAY_CUT, sockets};
@@ -107,10 +112,16 @@ void instance_kill(struct instance *instance)
     enter(instance, INSTANCE_DEAD);
 }
 
-/* Takes the reason, which is a clause. */
+/* Takes the reason, which is a clause. The failure of a further instance is a scale-out's result.
+ */
 static void fail(struct instance *instance, char *reason)
 {
     struct buf text cleanup(buf_deinit) = {0};
+    if (instance->is_further) {
+        instance->failure = reason;
+        instance_kill(instance);
+        return;
+    }
     instance->failure = text_new("the service in %s %s", instance->region->name, reason);
     free(reason);
     instance_kill(instance);
@@ -162,17 +173,20 @@ struct client_request *instance_ask(struct instance *instance, const struct rout
     return client_send(instance->client, &call, done, context);
 }
 
-/* Ends the start at any response. After a timeout the next probe gets twice the time, so that a
- * service which is only slow still starts. */
+/* Ends the start at any response, but a further instance must pass the health check. After a
+ * timeout the next probe gets twice the time, so that a service which is only slow still starts. */
 static void on_probed(void *context, const struct http_answer *response)
 {
     struct instance *instance = context;
     instance->probe = NULL;
     if (response->timed_out)
         instance->probe_timeout_ns *= 2;
-    if (response->status == 0)
+    instance->has_answered |= response->status != 0;
+    if (response->status == 0 ||
+        (instance->is_further &&
+         !route_status_passes(route_check_of(instance->instances->settings, ROUTE_NONE).statuses,
+                              response->status)))
         return;
-    instance->has_answered = true;
     enter(instance, INSTANCE_RUNNING);
     instances_update(instance->instances);
 }
@@ -190,10 +204,14 @@ static void on_start_timer(uv_timer_t *timer)
     if (instance->probe == NULL)
         instance->probe = instance_ask(instance, &probe, on_probed, instance);
     if (ns >= limit_ns) {
-        fail(instance, text_new("did not answer at %s within its start_timeout of %g s%s",
-                                instance->address, (double)limit_ns / 1e9, hint));
+        fail(instance,
+             instance->is_further
+                 ? text_new("did not pass the health check within its start_timeout of %g s",
+                            (double)limit_ns / 1e9)
+                 : text_new("did not answer at %s within its start_timeout of %g s%s",
+                            instance->address, (double)limit_ns / 1e9, hint));
         instances_update(instance->instances);
-    } else if (ns / MS_NS >= TELL_FIRST_MS &&
+    } else if (!instance->is_further && ns / MS_NS >= TELL_FIRST_MS &&
                (instance->told_ns == 0 || (ns - instance->told_ns) / MS_NS >= TELL_AGAIN_MS)) {
         char *text cleanup(text_release) = text_new(
             "waiting for the service in %s to start at %s (%.0f s of %g s)", instance->region->name,

@@ -73,7 +73,7 @@ void instances_update(struct instances *instances)
     if (instances == NULL || instances->stage == INSTANCES_IDLE ||
         instances->stage == INSTANCES_STOPPING)
         return;
-    instances_each(instance, instances)
+    instances_each_process(instance, instances)
         instance_update(instance);
     bool settled = !instances_are_starting(instances);
     if (settled && instances->stage == INSTANCES_STARTING) {
@@ -99,7 +99,7 @@ static void on_child(uv_signal_t *handle, int number)
 {
     (void)number;
     struct instances *instances = container_of(handle, struct instances, child);
-    instances_each(instance, instances)
+    instances_each_process(instance, instances)
         instance_reap(instance, WNOHANG);
     instances_update(instances);
     instances->config.changed(instances->config.context, NULL);
@@ -257,6 +257,22 @@ void instances_list_function_command(const struct cluster *cluster, struct text_
     text_list_add(ret, SERVICE_STACKS_FORMAT, cluster->data);
 }
 
+static bool add_further(struct instances *instances, struct buf *error)
+{
+    instances_each(first, instances) {
+        if (first->external)
+            continue;
+        struct instance *further = &instances->at[instances->count + instances->further_count];
+        *further = (struct instance){instances, first->region, .killed = true, .is_further = true};
+        if (!instance_init(further, error))
+            return false;
+        check(uv_timer_init(&instances->loop->uv, &further->start_timer) == 0);
+        instances->further_count++;
+        first->further = further;
+    }
+    return true;
+}
+
 bool instances_open(const struct instances_config *config, struct buf *error)
 {
     struct cluster *cluster = config->cluster;
@@ -290,7 +306,7 @@ bool instances_open(const struct instances_config *config, struct buf *error)
         check(uv_timer_init(&instances->loop->uv, &instance->start_timer) == 0);
         instances->count++;
     }
-    return true;
+    return !settings->scales_out || settings->of_template || add_further(instances, error);
 }
 
 void instances_start(struct instances *instances)
@@ -312,12 +328,12 @@ void instances_reset(struct instances *instances)
     balancer_log_deinit(&instances->log);
     operation_log_deinit(&instances->operations);
     buf_deinit(&instances->name);
-    instances_each(instance, instances)
+    instances_each_process(instance, instances)
         instance_kill(instance);
-    instances_each(instance, instances) {
+    instances_each_process(instance, instances) {
         instance_reap(instance, 0);
         free(steal(&instance->failure));
-        instance->killed = false;
+        instance->killed = instance->is_further;
         instance->off = instances->settings->off >> instance_index(instance) & 1;
     }
 }
@@ -325,7 +341,7 @@ void instances_reset(struct instances *instances)
 static void on_grace_over(uv_timer_t *timer)
 {
     struct instances *instances = container_of(timer, struct instances, stop_timer);
-    instances_each(instance, instances) {
+    instances_each_process(instance, instances) {
         char *text cleanup(text_release) =
             text_new("the service in %s did not end within %d s of SIGTERM, and is killed",
                      instance->region->name, STOP_GRACE_MS / 1000);
@@ -342,7 +358,7 @@ void instances_stop(struct instances *instances)
     bool again = instances->stage == INSTANCES_STOPPING;
     instances->stage = INSTANCES_STOPPING;
     health_checks_end(instances);
-    instances_each(instance, instances) {
+    instances_each_process(instance, instances) {
         if (again || !instance->runs || instance->state != INSTANCE_RUNNING)
             instance_kill(instance);
         else
@@ -354,8 +370,10 @@ void instances_stop(struct instances *instances)
 
 bool instances_stopped(const struct instances *instances)
 {
-    for (uint32_t i = 0; instances != NULL && i < instances->count; i++)
-        if (instances->at[i].runs)
+    if (instances == NULL)
+        return true;
+    instances_each_process(instance, instances)
+        if (instance->runs)
             return false;
     return true;
 }
@@ -381,7 +399,7 @@ void instances_close(struct instances *instances)
     instances_stop(instances);
     instances_reset(instances);
     relay_close(instances->relay);
-    instances_each(instance, instances) {
+    instances_each_process(instance, instances) {
         instance_deinit(instance);
         instances_close_handle(instances, &instance->start_timer);
     }

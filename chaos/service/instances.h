@@ -11,6 +11,7 @@
  */
 
 #include "chaos/base/os/program_supervisor.h"
+#include "chaos/base/text/text_output.h"
 #include "chaos/cluster/cluster.h"
 #include "chaos/history/attempts.h"
 #include "chaos/history/balancer_log.h"
@@ -22,6 +23,8 @@
 struct exec_cluster;
 
 enum instance_state { INSTANCE_DEAD, INSTANCE_STARTING, INSTANCE_RUNNING, INSTANCE_PAUSED };
+
+enum scale_out_stage { SCALE_OUT_NONE, SCALE_OUT_STARTING, SCALE_OUT_SERVING, SCALE_OUT_OVER };
 
 struct instance {
     struct instances *instances;
@@ -55,6 +58,17 @@ struct instance {
         uint64_t passed_checks, failed_checks;
     } trouble;
     bool failing; /* its last check, unless its state has changed since */
+
+    /* scale_out.c */
+    bool is_further;          /* it runs beside its Region's first, and only after a scale-out */
+    struct instance *further; /* of a first instance; may be NULL */
+    struct scale_out {
+        enum scale_out_stage stage;
+        uint64_t since_ns; /* of SCALE_OUT_SERVING */
+        enum : uint8_t { NAME_DONE, NAME_DUE, NAME_REJECTED } names[OPERATION_TEXTS_MAX + 1];
+        uint32_t due_count;
+        struct phrase failure;
+    } trial;
 };
 
 struct instances_attempts {
@@ -70,7 +84,9 @@ struct instances_config {
     /* `line` is for the user, and may have several lines. NULL: only a state has changed. */
     void (*changed)(void *context, const char *line);
     void *context;
-    struct network *networks; /* of a sandbox, by the index of the Region; may be NULL */
+    /* Of a sandbox, by the index of the Region. Those of further instances follow from
+     * SERVICE_REGIONS_MAX on. May be NULL. */
+    struct network *networks;
 };
 
 /* Opens the load balancer's port and sets cluster->instances, if the cluster has a service. */
@@ -112,6 +128,15 @@ void instances_note_metric(struct instances *instances, uint8_t index, double va
 /* While they are quiet, health checks only connect, and so cause no request to DynamoDB. */
 void instances_set_quiet(struct instances *instances, bool quiet);
 
+/* Begins a scale-out for the requests that the instance has served since that time. False: there
+ * are none, or it is not ours to start. */
+bool instance_scale_out(struct instance *instance, uint64_t since_ns);
+/* Once it is over, *ret_failure is NULL, or says what the further instance did, such as "ended by
+ * itself". */
+enum scale_out_stage instance_poll_scale_out(struct instance *instance, const char **ret_failure);
+/* Whether its functions are being tried with new processes. */
+bool instance_is_renewed(const struct instance *instance);
+
 /* "http://HOST:PORT" of the load balancer. */
 const char *instances_url(const struct instances *instances);
 /* The member `service` of GET /v1/status, and one of its Regions. Each Region lists its
@@ -128,6 +153,10 @@ struct instances_attempts instances_attempts(const struct instances *instances);
 uint8_t instances_route(struct instances *instances, uint64_t user);
 /* Likewise, but without a request. */
 uint8_t instances_region_of(const struct instances *instances, uint64_t user);
+/* Returns the instance to which the public name leads a call from this Region, which may be NULL.
+ */
+struct instance *instances_route_call(struct instances *instances,
+                                      const struct region_process *caller);
 /* Lends the source of the requests' trace ids. */
 struct request_trace_source *instances_traces(struct instances *instances);
 /* Logs a failed request that the sender could not send, because too many were open. `line` is its

@@ -7,6 +7,7 @@
  */
 
 #include "chaos/base/text/text.h"
+#include "chaos/history/operations/user_request.h"
 #include "chaos/service/alarm_check.h"
 #include "chaos/service/instances.h"
 #include "chaos/service/routing.h"
@@ -33,8 +34,8 @@ struct instances {
     struct loop *loop;
     const struct service_settings *settings;
     enum instances_stage stage;
-    struct instance at[SERVICE_REGIONS_MAX];
-    uint32_t count;
+    struct instance at[2 * SERVICE_REGIONS_MAX]; /* the further ones follow the others */
+    uint32_t count, further_count;
     struct text_list environment;
     struct list waits;
     uv_signal_t child;
@@ -55,6 +56,7 @@ struct instances {
     uint64_t began_ns;                  /* of both logs */
     uint64_t served_ns;                 /* of the last good response */
     struct instances_attempts attempts;
+    uint64_t call_count;   /* of instances_route_call */
     uint32_t open_count;   /* of the users' requests */
     bool has_ended;        /* one of them */
     uint64_t ended_writes; /* the count of acknowledged writes when the last of them ended */
@@ -64,6 +66,11 @@ struct instances {
 #define instances_each(instance, instances)                                                        \
     for (__typeof__(&(instances)->at[0]) instance = (instances)->at;                               \
          instance < (instances)->at + (instances)->count; instance++)
+
+/* With the further ones. */
+#define instances_each_process(instance, instances)                                                \
+    for (__typeof__(&(instances)->at[0]) instance = (instances)->at;                               \
+         instance < (instances)->at + (instances)->count + (instances)->further_count; instance++)
 
 static inline uint8_t instance_index(const struct instance *instance)
 {
@@ -97,6 +104,12 @@ void balancer_begin(struct instances *instances);
 /* Applies the routing controls, and logs what has changed. */
 void balancer_update(struct instances *instances);
 void balancer_note(struct instance *instance, enum balancer_kind kind);
+
+/* scale_out.c: returns the target for a request of this name that the routing gives the instance.
+ */
+struct relay_target *scale_out_divert(struct instance *instance, uint16_t name);
+void scale_out_note_result(struct instance *server, const struct relay_result *result,
+                           enum user_kind kind);
 
 /* health_checks.c */
 void health_checks_init(struct instances *instances);

@@ -197,6 +197,16 @@ uint8_t instances_route(struct instances *instances, uint64_t user)
     return routing_choose(&instances->routing, who);
 }
 
+struct instance *instances_route_call(struct instances *instances,
+                                      const struct region_process *caller)
+{
+    const uint8_t home =
+        caller != NULL && instances_find(caller) != NULL ? (uint8_t)caller->index : ROUTING_NO_HOME;
+    const struct routing_user who = {instances->call_count++, home, false};
+    return instances_find(
+        &instances->config.cluster->regions[routing_choose(&instances->routing, who)]);
+}
+
 static void label_request(struct relay_request *request, struct bytes id_text)
 {
     const struct operation_id id = operation_id_parse(id_text);
@@ -237,10 +247,10 @@ static bool take_step(struct instances *instances, struct relay_request *request
         region >= cluster->region_count || instances_find(&cluster->regions[region]) == NULL)
         return false;
     note_opened(instances);
-    request->target = &instances_find(&cluster->regions[region])->target;
     request->note = SENDER_USER;
     request->tag = operation_texts_add(&instances->operations.names,
                                        raw_head_find(request->head, REQUEST_STEP_HEADER));
+    request->target = scale_out_divert(instances_find(&cluster->regions[region]), request->tag);
     label_request(request, raw_head_find(request->head, REQUEST_OPERATION_HEADER));
     return true;
 }
@@ -280,11 +290,14 @@ static void on_request(void *context, struct relay_request *request)
     bool is_replaced = routing_note_request(&instances->routing, who, instances->loop->mono_ns);
     struct instance *instance =
         instances_find(&cluster->regions[routing_choose(&instances->routing, who)]);
-    if (request->target == NULL || is_named || request->note != home || is_replaced)
-        request->target = &instance->target;
-    request->last = request->target != &instance->target;
+    struct instance *server =
+        request->target == NULL || is_named || request->note != home || is_replaced
+            ? instance
+            : instances_find(container_of(request->target, struct instance, target)->region);
+    request->last = server != instance;
     request->note = of_sender ? SENDER_USER : is_named ? NAMED_USER : home;
     request->tag = name_request(instances, request->head);
+    request->target = scale_out_divert(server, request->tag);
     label_request(request,
                   of_sender ? raw_head_find(request->head, REQUEST_OPERATION_HEADER) : BYTES_NONE);
 }
@@ -409,6 +422,8 @@ static void on_ended(void *context, const struct relay_result *result)
         note_ended(instances);
     if (instances->stage != INSTANCES_SERVING)
         return;
+    if (result->end != RELAY_FULL)
+        scale_out_note_result(instance, result, kind);
     if (result->request->note < NAMED_USER && has_failed(result))
         routing_note_failure(&instances->routing, result->request->connection, now_ns);
     attempts_add(&instances->attempts.of_users, user_is_good(kind) && kind != USER_CLIENT_ERROR,

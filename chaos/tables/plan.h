@@ -121,6 +121,14 @@ struct plan_functions {
     uint32_t steps;
 };
 
+/* The resources of chaos/template/emulated.h. */
+struct plan_emulated {
+    bool are_any;
+    const json_t *made; /* may be NULL */
+    json_t *resources;  /* NULL: they are not kept */
+    bool awaits;        /* an awaited value has been evaluated since this was cleared */
+};
+
 /* The values that stacks pass to each other (chaos/template/exports.h), by NAME and by REGION:NAME.
  */
 struct plan_exports {
@@ -140,9 +148,11 @@ struct table_plans {
     uint32_t resource_count, resource_cap, resource_steps;
     struct plan_routes routes;
     struct plan_functions functions;
+    struct plan_emulated emulated;
     struct plan_exports exports;
     uint16_t region;             /* of a table whose file names none */
     struct accounts accounts;    /* of the cluster */
+    const char *named_account;   /* the first that a stack of the CDK has; may be NULL */
     json_t *parameters;          /* values for templates, by name */
     json_t *used_parameters;     /* those of the names that a template knows */
     const char *false_condition; /* a line on a table that its Condition left out without a note */

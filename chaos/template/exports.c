@@ -6,13 +6,17 @@
 #include "conflict/base/alloc.h"
 #include "conflict/region_id.h"
 
+#define AWAITED "\036" /* stands before a value that emulated.h calls so */
+
 bool exports_import(const struct template_scope *scope, const char *name, struct buf *to)
 {
     struct plan_exports *exports = &scope->plans->exports;
     char *regional cleanup(text_release) = text_new("%s:%s", region_id_name(scope->region), name);
     exports->are_imported = true;
-    buf_append_text(to, json_get_text_or(exports->earlier, regional,
-                                         json_get_text_or(exports->earlier, name, "")));
+    const char *value =
+        json_get_text_or(exports->earlier, regional, json_get_text_or(exports->earlier, name, ""));
+    scope->plans->emulated.awaits |= text_skip_prefix(&value, AWAITED);
+    buf_append_text(to, value);
     return to->len > 0;
 }
 
@@ -29,9 +33,12 @@ static const char *find_text(struct template_scope *scope, const struct node *no
 static void add(struct template_scope *scope, const char *prefix, const char *name,
                 const struct node *node)
 {
-    const char *text = name != NULL ? find_text(scope, node, "") : NULL;
-    if (text == NULL)
+    scope->plans->emulated.awaits = false;
+    const char *value = name != NULL ? find_text(scope, node, "") : NULL;
+    if (value == NULL)
         return;
+    char *text cleanup(text_release) =
+        text_new("%s%s", scope->plans->emulated.awaits ? AWAITED : "", value);
     char *key cleanup(text_release) =
         text_new("%s:%s%s", region_id_name(scope->region), prefix, name);
     json_object_update_missing_new(scope->plans->exports.found,

@@ -8,6 +8,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/base/text/text_output.h"
 #include "chaos/base/text/value.h"
+#include "chaos/template/emulated.h"
 #include "chaos/template/exports.h"
 #include "chaos/template/functions_internal.h"
 #include "conflict/base/alloc.h"
@@ -81,16 +82,6 @@ static const char *find_inline(struct function *function)
                : functions_text(function->stack, node, "", NULL);
 }
 
-/* Returns a copy of the text without the marks of made-up values. */
-static json_t *unmarked(const char *text)
-{
-    struct buf plain cleanup(buf_deinit) = {0};
-    for (; *text != 0; text++)
-        if (*text != *FUNCTIONS_MADE_UP)
-            buf_append_u8(&plain, (uint8_t)*text);
-    return json_string(buf_text(&plain));
-}
-
 static void read_code(struct function *function)
 {
     struct function_stack *stack = function->stack;
@@ -103,7 +94,7 @@ static void read_code(struct function *function)
         strcmp(setting(function, "PackageType", ""), "Image") == 0)
         refuse(function, "it is a container image");
     else if (text != NULL)
-        json_object_set_new(function->json, "inline", unmarked(text));
+        json_object_set_new(function->json, "inline", functions_unmarked(text));
     else if (path != NULL)
         json_object_set_new(function->json, "code", path_of(stack, path));
     else if (stack->doubt == NULL)
@@ -131,8 +122,10 @@ static void add_variables(struct function *function, const struct node *properti
 {
     struct function_stack *stack = function->stack;
     const struct node *map = functions_find(stack, properties, "Environment.Variables");
+    stack->scope.keeps_references = true;
     for (const struct node *at = map != NULL ? map->first : NULL; at && at->key; at = at->next) {
         const struct node *value;
+        stack->scope.plans->emulated.awaits = false;
         const bool is_known = template_evaluate(&stack->scope, at, &value);
         const char *text = !is_known ? FUNCTIONS_MADE_UP "placeholder"
                            : value != NULL && value->text != NULL
@@ -142,10 +135,13 @@ static void add_variables(struct function *function, const struct node *properti
         json_object_del(made_up, at->key);
         if (text == NULL || strcmp(at->key, "<<") == 0)
             continue;
-        json_object_set_new(variables, at->key, unmarked(text));
+        json_object_set_new(variables, at->key, functions_unmarked(text));
         if (strchr(text, *FUNCTIONS_MADE_UP) != NULL)
             json_object_set_new(made_up, at->key, json_true());
+        else if (stack->scope.plans->emulated.awaits || strstr(text, TEMPLATE_REFERENCE) != NULL)
+            json_object_set_new(made_up, at->key, json_false());
     }
+    stack->scope.keeps_references = false;
 }
 
 static void read_variables(struct function *function)
@@ -290,6 +286,7 @@ void functions_read_template(const struct template_scope *of_tables, const char 
                           : functions_format(&stack, "%s", stack.scope.reason);
         if (!is_included && stack.doubt == NULL)
             continue;
+        emulated_read(&stack, at);
         if (functions_is_function(at))
             read_function(&stack, at);
         if (plans->functions.with_routes)

@@ -12,7 +12,8 @@
  *       timeout       in seconds
  *       concurrency   its reserved calls at a time; may be absent
  *       variables     an object of texts
- *       made_up       an object with the name of each variable whose value is a placeholder
+ *       made_up       an object with the name of each variable whose value is a placeholder. It
+ *                     is false if the emulator can give the real one (emulated.h).
  *       code          the path of a folder or a zip; or else `inline`, the text of its file `index`
  *       layers        likewise a path for each; `lacks_layers` is true if others have none
  *       problem       why it cannot run, as a sentence; the others may then be absent

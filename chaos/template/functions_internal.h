@@ -21,6 +21,8 @@ struct function_stack {
 #define FUNCTIONS_MADE_UP PLAN_REFERENCE
 
 template_refer functions_refer;
+/* Returns a copy of the text without that mark. */
+json_t *functions_unmarked(const char *text);
 /* The value at a path below the node. NULL: it is absent, or `doubt` says why it is unknown. */
 const struct node *functions_find(struct function_stack *stack, const struct node *node,
                                   const char *path);

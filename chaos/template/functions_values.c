@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The values of a stack with functions. Tables and functions have the names and ARNs that they have
- * in the cluster. Any other resource gets a value of the right form, so that a handler which reads
- * it as it loads can still serve the routes that do not use it. */
+/* The values of a stack with functions. Resources have the names and ARNs that they have
+ * in the cluster or the emulator. Any other resource gets a value of the right form, so that a
+ * handler which reads it as it loads can still serve the routes that do not use it. */
 
 #include "chaos/template/functions_internal.h"
 
@@ -9,6 +9,7 @@
 #include <fnmatch.h>
 
 #include "chaos/base/text/text.h"
+#include "chaos/template/emulated.h"
 #include "chaos/template/exports.h"
 #include "chaos/template/template_internal.h"
 #include "conflict/base/alloc.h"
@@ -22,6 +23,15 @@ const char *functions_format(struct function_stack *stack, const char *format, .
     char *text cleanup(text_release) = text_new_list(format, arguments);
     va_end(arguments);
     return bytes_copy_text(stack->scope.arena, bytes_text(text));
+}
+
+json_t *functions_unmarked(const char *text)
+{
+    struct buf plain cleanup(buf_deinit) = {0};
+    for (; *text != 0; text++)
+        if (*text != *FUNCTIONS_MADE_UP)
+            buf_append_u8(&plain, (uint8_t)*text);
+    return json_string(buf_text(&plain));
 }
 
 void functions_note_untested(struct function_stack *stack, const char *sentence)
@@ -91,36 +101,48 @@ static void write_arn(const struct template_scope *scope, const char *service, c
                name);
 }
 
-/* `what` is TYPE.ATTRIBUTE, in lower case and without aws::. */
+/* `what` is TYPE.ATTRIBUTE, in lower case and without aws::. A host of the application names its
+ * Region, as on AWS, so that a call to it can be routed. */
 static void make_up(struct function_stack *stack, const char *id, const char *what, struct buf *to)
 {
-    enum form { ARN, QUEUE, URL, HOST, PORT, LOWER };
+    enum form { ARN, SECRET, QUEUE, URL, HOST, PORT, LOWER };
     static const struct {
         const char *pattern;
         enum form form;
-    } forms[] = {{"*arn", ARN},
-                 {"@(sns::topic|secretsmanager::secret|*::statemachine).", ARN},
-                 {"sqs::queue.?(queueurl)", QUEUE},
-                 {"*.*@(url|uri|endpoint)", URL},
-                 {"*.*@(address|domainname|dnsname)", HOST},
-                 {"*.*port", PORT},
-                 {"s3::bucket.", LOWER}};
+        const char *before, *after; /* the Region, in a host's name */
+    } forms[] = {{"*arn", .form = ARN},
+                 {"secretsmanager::secret.?(id)", .form = SECRET},
+                 {"@(sns::topic|*::statemachine).", .form = ARN},
+                 {"sqs::queue.?(queueurl)", .form = QUEUE},
+                 {"*.functionurl", URL, "lambda-url.", ".on.aws/"},
+                 {"*::*api.apiendpoint", URL, "execute-api.", ".amazonaws.com"},
+                 {"apigateway*.regionaldomainname", HOST, "execute-api.", ".amazonaws.com"},
+                 {"*::loadbalancer.dnsname", HOST, "", ".elb.amazonaws.com"},
+                 {"*.*@(url|uri|endpoint)", .form = URL},
+                 {"*.*@(address|domainname|dnsname)", .form = HOST},
+                 {"*.*port", .form = PORT},
+                 {"s3::bucket.", .form = LOWER}};
     size_t i = 0;
     while (i < array_len(forms) && fnmatch(forms[i].pattern, what, FNM_EXTMATCH) != 0)
         i++;
     const struct template_scope *scope = &stack->scope;
-    buf_append_text(to, FUNCTIONS_MADE_UP);
+    const char *region = region_id_name(scope->region);
     if (i == array_len(forms))
         buf_append_text(to, id);
     else if (forms[i].form == ARN)
         write_arn(scope, functions_format(stack, "%.*s", (int)strcspn(what, ":"), what), "", id,
                   to);
+    else if (forms[i].form == SECRET)
+        write_arn(scope, "secretsmanager", "secret:", functions_format(stack, "%s-MadeUp", id), to);
     else if (forms[i].form == QUEUE)
-        buf_printf(to, "https://sqs.%s.%s/%s/%s", region_id_name(scope->region),
+        buf_printf(to, "https://sqs.%s.%s/%s/%s", region,
                    region_id_partition(scope->region)->domain,
                    plans_account(scope->plans, scope->region).text, id);
     else if (forms[i].form == PORT)
         buf_append_text(to, "443");
+    else if (forms[i].after != NULL)
+        buf_printf(to, "%s%s.%s%s%s", forms[i].form == URL ? "https://" : "", id, forms[i].before,
+                   region, forms[i].after);
     else
         buf_printf(to, "%s%s%s", forms[i].form == URL ? "https://" : "", id,
                    forms[i].form == LOWER ? "" : ".invalid");
@@ -138,6 +160,9 @@ bool functions_refer(const struct template_scope *scope, const char *name, struc
     const struct node *resource = scope_find_in(scope, "Resources", id);
     if (strncmp(attribute, "Outputs.", strlen("Outputs.")) == 0 || *attribute == '/')
         return exports_import(scope, attribute, to);
+    const enum emulated_value emulated = emulated_refer(stack, resource, attribute, to);
+    if (emulated == EMULATED_KNOWN)
+        return true;
     const bool is_qualified = functions_has_type(resource, "Lambda::Alias") ||
                               functions_has_type(resource, "Lambda::Version");
     const char *function = functions_is_function(resource) ? functions_name_of(stack, resource)
@@ -163,6 +188,7 @@ bool functions_refer(const struct template_scope *scope, const char *name, struc
         char *what cleanup(text_release) = text_new("%s.%s", type, attribute);
         for (char *at = what; *at != 0; at++)
             *at = (char)tolower((uint8_t)*at);
+        buf_append_text(to, emulated == EMULATED_AWAITED ? "" : FUNCTIONS_MADE_UP);
         make_up(stack, id, what, to);
     }
     return true;

@@ -4,6 +4,7 @@
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/text.h"
 #include "chaos/template/template_internal.h"
+#include "chaos/template/template_json.h"
 #include "chaos/template/unread.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/array.h"
@@ -15,14 +16,9 @@
 
 #define SAM_FUNCTION "AWS::Serverless::Function"
 
-/* Which keys of a map are read. Each list is NULL, or of the form " A B ". */
-struct keys {
-    const char *only, *except;
-};
-
 static const struct resource_type {
     const char *name;
-    struct keys properties;
+    struct template_keys properties;
 } types[] = {
     {"AWS::CloudTrail::Trail", {.except = " EnableLogFileValidation "}},
     {"AWS::KMS::Key", {.except = " KeyPolicy BypassPolicyLockoutSafetyCheck PendingWindowInDays "}},
@@ -100,34 +96,6 @@ static bool refer(const struct template_scope *scope, const char *name, struct b
     return to->len > 0;
 }
 
-/* JSON's null stands for no value. NULL: scope->reason says why. */
-static json_t *evaluate(struct template_scope *scope, const struct node *node,
-                        const struct keys *keys, uint32_t depth)
-{
-    const struct node *value;
-    if (depth == TEMPLATE_DEPTH_MAX) {
-        scope_fail(scope, node, TEMPLATE_TOO_DEEP);
-        return NULL;
-    }
-    if (!template_evaluate(scope, node, &value))
-        return NULL;
-    if (value == NULL || value->kind == NODE_SCALAR)
-        return value == NULL ? json_null() : json_string(template_scalar_text(scope, value));
-    json_t *tree cleanup(json_release) = value->kind == NODE_MAP ? json_object() : json_array();
-    for (const struct node *at = value->first; at != NULL; at = at->next) {
-        char *word cleanup(text_release) = text_new(" %s ", at->key != NULL ? at->key : "");
-        bool wanted =
-            keys == NULL || ((keys->only == NULL || strstr(keys->only, word) != NULL) &&
-                             (keys->except == NULL || strstr(keys->except, word) == NULL));
-        json_t *child = wanted ? evaluate(scope, at, NULL, depth + 1) : json_null();
-        if (!json_is_null(child) &&
-            (value->kind == NODE_MAP ? json_object_set_new(tree, at->key, child)
-                                     : json_array_append_new(tree, child)) != 0)
-            return NULL;
-    }
-    return steal(&tree);
-}
-
 /* References to the resources of DependsOn that Tidemark makes. */
 static json_t *dependencies(const struct template_scope *scope, const struct node *resource)
 {
@@ -148,7 +116,7 @@ static void leave_out(const struct template_scope *scope, const char *file, uint
     plans_note_at(scope->plans, file, line, id, note);
 }
 
-/* Also sets the reason for the one failure of `evaluate` that gives none. */
+/* Also sets the reason for the one failure of template_json that gives none. */
 static bool has_room(struct template_scope *scope, const struct node *resource)
 {
     scope_fail(scope, resource, "a text is not UTF-8");
@@ -241,10 +209,10 @@ static json_t *read_request(struct template_scope *scope, const char *file,
     if (!has_room(scope, resource) || !template_includes(scope, resource, &included))
         included = true;
     else if (included)
-        properties = evaluate(scope, node_find(resource, "Properties"), &type->properties, 0);
+        properties = template_json(scope, node_find(resource, "Properties"), &type->properties);
     if (strcmp(type->name, SAM_FUNCTION) == 0)
         json_object_update_missing_new(properties,
-                                       evaluate(scope, globals_of(scope), &type->properties, 0));
+                                       template_json(scope, globals_of(scope), &type->properties));
     if (names_foreign_table(scope, properties))
         plans_note_at(scope->plans, file, resource->line, resource->key,
                       "it names a table of another account than the table's Region has; `up "
@@ -257,8 +225,9 @@ static json_t *read_request(struct template_scope *scope, const char *file,
         leave_out(scope, file, resource->line, resource->key);
     if (!included || strcmp(type->name, PLAN_MAPPING) != 0)
         return NULL;
-    json_t *source cleanup(json_release) = evaluate(scope, node_find(resource, "Properties"),
-                                                    &(struct keys){.only = " EventSourceArn "}, 0);
+    json_t *source cleanup(json_release) =
+        template_json(scope, node_find(resource, "Properties"),
+                      &(struct template_keys){.only = " EventSourceArn "});
     return plan_left_out_mapping(resource->key, source);
 }
 
@@ -274,7 +243,7 @@ static void read_destination(struct template_scope *scope, struct resource_plan 
 {
     struct table_plans *plans = scope->plans;
     const struct node *wanted = node_find(map, DESTINATION_PROPERTY), *region = NULL;
-    json_t *properties = plans_own(plans, evaluate(scope, wanted, NULL, 0));
+    json_t *properties = plans_own(plans, template_json(scope, wanted, NULL));
     if (json_is_null(properties))
         return;
     if (template_evaluate(scope, node_find(map, "Region"), &region) && region != NULL &&
@@ -331,7 +300,7 @@ static void read_event(struct template_scope *scope, struct resource_plan plan,
     static const char *const keys[] = {"Type", "Properties"};
     unread_note_keys(plans, plan.file, id, event, keys, array_len(keys));
     if (known && template_evaluate(scope, alias, &alias) && has_room(scope, entry))
-        properties = plans_own(plans, evaluate(scope, node_find(event, "Properties"), NULL, 0));
+        properties = plans_own(plans, template_json(scope, node_find(event, "Properties"), NULL));
     bool has_alias = properties != NULL && alias != NULL && alias->text != NULL;
     json_object_set(properties, "EventSourceArn", json_object_get(properties, "Stream"));
     json_object_del(properties, "Stream");

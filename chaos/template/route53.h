@@ -35,7 +35,7 @@ enum route53_kind {
     ROUTE53_STAGE,
     ROUTE53_DISTRIBUTION,
     ROUTE53_ACCELERATOR,
-    ROUTE53_TARGET /* others only refer to it */
+    ROUTE53_DOMAIN /* a custom domain of API Gateway */
 };
 
 /* X(name, kind, its path in a template, its path in Terraform). A path takes a list's first value.
@@ -117,9 +117,11 @@ enum route53_kind {
     X(STAGE_REACH, STAGE, "EndpointConfiguration.Type", "endpoint_configuration.types")            \
     X(STAGE_NAME, STAGE, "StageName", "stage_name")                                                \
     X(STAGE_TITLE, STAGE, "StageName", "name")                                                     \
+    X(STAGE_DOMAIN, STAGE, "Domain.DomainName", "domain_name")                                     \
     X(STAGE_API, STAGE, "RestApiId", "rest_api_id")                                                \
     X(STAGE_CACHE, STAGE, "CacheClusterEnabled", "cache_cluster_enabled")                          \
     X(DEPLOYED_CACHE, STAGE, "StageDescription.CacheClusterEnabled", "cache_cluster_enabled")      \
+    X(DOMAIN_NAME, DOMAIN, "DomainName", "domain_name")                                            \
     X(ORIGIN_GROUP, DISTRIBUTION, "DistributionConfig.OriginGroups.Items.Id",                      \
       "origin_group.origin_id")
 

@@ -316,7 +316,7 @@ static void read_resource(struct stack *stack, const struct node *resource)
     route.id = id != NULL ? id->text : NULL;
     if (has_type(resource, "AWS::Route53::RecordSetGroup"))
         add_record_group(stack, route, properties);
-    else if (route.kind != ROUTE53_TARGET)
+    else
         add_route(stack, route, properties);
     if (strstr(type_of(resource)->in_template, "::Serverless::") != NULL)
         add_domain(stack, route, properties);

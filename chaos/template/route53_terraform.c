@@ -358,7 +358,7 @@ void route53_read_terraform(struct table_plans *plans, const struct terraform_fi
     struct tracer tracer = {.plans = plans, .file = file};
     for (uint32_t i = 0; i < file->count; i++) {
         const struct route53_type *type = route53_find_type(file->instances[i].type);
-        if (type != NULL && type->kind != ROUTE53_TARGET && file->instances[i].values != NULL)
+        if (type != NULL && file->instances[i].values != NULL)
             read_instance(&tracer, &file->instances[i], type->kind);
     }
 }

@@ -6,6 +6,7 @@
 
 #include "chaos/base/text/json_get.h"
 #include "chaos/base/text/json_limit.h"
+#include "chaos/base/text/text.h"
 #include "chaos/tables/text_file.h"
 #include "chaos/template/table_file.h"
 #include "conflict/base/alloc.h"
@@ -58,6 +59,12 @@ static bool add_stack(struct table_plans *plans, const char *folder, const char 
     if (file == NULL)
         return true;
     const char *region = slash && strcmp(slash + 1, "unknown-region") != 0 ? slash + 1 : NULL;
+    struct bytes account;
+    if (plans->named_account == NULL && slash != NULL && text_skip_prefix(&environment, "aws://") &&
+        slash > environment &&
+        account_read(account = bytes_make(environment, (size_t)(slash - environment)),
+                     &(uint64_t){0}))
+        plans->named_account = bytes_copy_text(&plans->arena, account);
     const char *stack_name = text_in(stack, "properties", "stackName");
     json_t *nested cleanup(json_release) = json_pack("{s:s*}", "region", region);
     json_t *assets cleanup(json_release) = NULL;

@@ -11,7 +11,7 @@
 #include "chaos/scenario/fields.h"
 #include "chaos/template/banner.h"
 #include "chaos/template/definition.h"
-#include "chaos/template/functions.h"
+#include "chaos/template/emulated.h"
 #include "chaos/template/resources.h"
 #include "chaos/template/route53_readers.h"
 #include "chaos/template/serverless.h"
@@ -166,6 +166,7 @@ static void read_template(struct reader *reader, struct template_scope *scope,
         return;
     }
     plans->stack_regions |= UINT64_C(1) << scope->region;
+    plans->emulated.are_any |= emulated_are_in(root);
     for (const struct node *at = parameters ? parameters->first : NULL; at; at = at->next)
         json_object_set_new(plans->used_parameters, at->key, json_true());
     template_note_misplaced(scope, reader->file, root);
@@ -203,7 +204,8 @@ static void read_service(struct reader *reader, struct template_scope *scope,
     scope->of_service = false;
 }
 
-/* Reads the functions of a document that names no Region again, for each further Region. */
+/* Reads the functions and the emulated resources of a document that names no Region again, for each
+ * further Region. */
 static void read_further_stacks(struct reader *reader, const struct template_scope *first,
                                 const struct node *document,
                                 void (*read)(struct reader *, struct template_scope *,
@@ -235,7 +237,9 @@ static void read_stacks(struct reader *reader, struct template_scope *scope,
     scope->given_region = several ? NULL : list;
     if (!several || scope->stack_region != NULL) {
         read(reader, scope, document);
-        if (list == NULL && scope->stack_region == NULL && functions_are_in(scope->root))
+        if (list == NULL && scope->stack_region == NULL &&
+            (functions_are_in(scope->root) ||
+             (plans->emulated.resources != NULL && emulated_are_in(scope->root))))
             read_further_stacks(reader, scope, document, read);
         return;
     }

@@ -400,7 +400,8 @@ bool template_evaluate(struct template_scope *scope, const struct node *node,
         return scope_fail(scope, node, "the text is too long (more than %d bytes)",
                           TEMPLATE_TEXT_MAX);
     scope->steps += value->text != NULL ? (uint32_t)strlen(value->text) / STEP_BYTES : 0;
-    if (scope->root != NULL && value->text != NULL && strstr(value->text, "{{resolve:") != NULL)
+    if (scope->root != NULL && value->text != NULL && !scope->keeps_references &&
+        strstr(value->text, TEMPLATE_REFERENCE) != NULL)
         return scope_fail(scope, node,
                           "only a deployment knows a dynamic reference: use a parameter");
     if (scope->root != NULL && value->text != NULL && has_serverless_variable(value->text))

@@ -21,6 +21,8 @@ enum {
 
 #define DESTINATION_PROPERTY "KinesisStreamSpecification"
 
+#define TEMPLATE_REFERENCE "{{resolve:" /* begins a value that SSM or Secrets Manager has */
+
 struct template_scope;
 /* Writes a text for a name that only a deployment knows, or is false. */
 typedef bool template_refer(const struct template_scope *scope, const char *name, struct buf *to);
@@ -35,6 +37,7 @@ struct template_scope {
     bool of_cdk, with_nested;  /* as in struct table_stack */
     bool of_service;           /* the Serverless Framework reads YAML 1.2, where `yes` is a text */
     bool only_functions;       /* it reads a further stack, whose tables have their plans already */
+    bool keeps_references;     /* the emulator will resolve the value's dynamic references */
     bool used_region;          /* AWS::Region has been evaluated since this was cleared */
     bool named_stack;          /* stack_name has been used */
     const char *stack_name;    /* AWS::StackName likewise */

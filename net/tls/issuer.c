@@ -7,22 +7,29 @@
 #include <openssl/x509v3.h>
 
 #include "conflict/base/alloc.h"
-#include "conflict/base/check.h"
+
+static const struct certificate *find_or_issue(struct issuer *issuer, const char *host)
+{
+    for (size_t i = 0; i < ISSUER_KEPT_MAX && issuer->kept[i].host != NULL; i++)
+        if (strcmp(issuer->kept[i].host, host) == 0)
+            return &issuer->kept[i].certificate;
+    auto oldest = &issuer->kept[issuer->count++ % ISSUER_KEPT_MAX];
+    free(oldest->host);
+    certificate_deinit(&oldest->certificate);
+    oldest->host = xstrdup(host);
+    oldest->certificate =
+        certificate_issue(issuer->authority, "Tidemark", bytes_make(host, strlen(host) + 1));
+    return &oldest->certificate;
+}
 
 static int choose_certificate(SSL *ssl, void *context)
 {
     struct issuer *issuer = context;
     const char *host = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
-    uint16_t group = host == NULL ? 0 : issuer->find_group(host);
-    if (group == 0 || X509_check_host(SSL_get_certificate(ssl), host, 0, 0, NULL) == 1)
+    if (host == NULL || (issuer->is_ours != NULL && !issuer->is_ours(host)) ||
+        X509_check_host(SSL_get_certificate(ssl), host, 0, 0, NULL) == 1)
         return 1;
-    check(group < ISSUER_GROUPS_MAX);
-    struct certificate *issued = &issuer->issued[group];
-    if (issued->x509 == NULL) {
-        struct buf hosts cleanup(buf_deinit) = {0};
-        issuer->list_hosts(group, &hosts);
-        *issued = certificate_issue(&issuer->authority, "Tidemark", buf_view(&hosts));
-    }
+    const struct certificate *issued = find_or_issue(issuer, host);
     return SSL_use_cert_and_key(ssl, issued->x509, issued->key, NULL, 1);
 }
 
@@ -33,7 +40,8 @@ void issuer_attach(struct issuer *issuer, SSL_CTX *context)
 
 void issuer_deinit(struct issuer *issuer)
 {
-    certificate_deinit(&issuer->authority);
-    for (size_t i = 0; i < ISSUER_GROUPS_MAX; i++)
-        certificate_deinit(&issuer->issued[i]);
+    for (size_t i = 0; i < ISSUER_KEPT_MAX; i++) {
+        free(issuer->kept[i].host);
+        certificate_deinit(&issuer->kept[i].certificate);
+    }
 }

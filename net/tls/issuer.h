@@ -2,19 +2,21 @@
 #ifndef NET_TLS_ISSUER_H
 #define NET_TLS_ISSUER_H
 
-/* Gives a server more host names than one certificate can hold: Java refuses a handshake message
- * above 32 KiB. The names come in groups. A group gets its own certificate when a client first asks
- * for one of its names (SNI) that the server's certificate lacks. */
+/* Gives a server more host names than one certificate can hold. A name gets a certificate of its
+ * own when a client asks for it (SNI), and the server's certificate lacks it. */
 
 #include "net/tls/certificate.h"
 
-enum { ISSUER_GROUPS_MAX = 64 };
+enum { ISSUER_KEPT_MAX = 128 }; /* certificates; a further one replaces the oldest */
 
 struct issuer {
-    struct certificate authority;
-    uint16_t (*find_group)(const char *host);           /* 0: the name is not ours */
-    void (*list_hosts)(uint16_t group, struct buf *to); /* as certificate_issue takes them */
-    struct certificate issued[ISSUER_GROUPS_MAX];
+    const struct certificate *authority;
+    bool (*is_ours)(const char *host); /* NULL: each name is */
+    struct {
+        char *host;
+        struct certificate certificate;
+    } kept[ISSUER_KEPT_MAX];
+    uint64_t count; /* of all that it has issued */
 };
 
 /* Makes the context's handshakes use the issuer, which must outlive them. */

@@ -16,7 +16,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (!dns_decode(bytes_make(data, size), &query))
         return 0;
     check(query.name[strspn(query.name, "abcdefghijklmnopqrstuvwxyz0123456789-_.?")] == 0);
-    uint16_t region = aws_names_find(query.name).region;
+    uint16_t region = aws_names_find(bytes_text(query.name)).region;
     dns_encode(&query, (struct dns_result){region != REGION_ID_NONE, region}, &response);
     check(response.len <= DNS_MESSAGE_MAX);
     check(!dns_decode(buf_view(&response), &again));

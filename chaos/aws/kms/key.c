@@ -41,6 +41,12 @@ bool key_read_name(const struct aws_region *region, const char *text, char ret[K
     return true;
 }
 
+bool kms_has_key(const struct aws_region *region, const char *text)
+{
+    char name[KMS_KEY_LEN_MAX + 1];
+    return key_read_name(region, text, name) && aws_find(region, &key_kind, name) != NULL;
+}
+
 json_t *key_new(const struct aws_region *region, const char *name)
 {
     const char *partition = region_id_partition(region->process->id)->name;

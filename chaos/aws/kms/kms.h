@@ -13,6 +13,9 @@ extern const struct aws_service aws_kms;
  * Returns NULL, or the reason for a refusal. */
 const char *kms_switch(struct aws_region *region, const char *kept, bool enabled);
 
+/* Whether an id, an ARN or an alias names a key that was made in this Region. */
+bool kms_has_key(const struct aws_region *region, const char *text);
+
 struct kms_outage {
     const char *key_id;  /* of an unusable key that a table is known to have; NULL: none */
     uint64_t changed_ns; /* the latest change of any key that is unusable now; 0: none */

@@ -77,6 +77,28 @@ void function_hosts_changed(struct aws_region *region, enum aws_change change)
     host->runs = false;
 }
 
+void function_hosts_renew(const struct region_process *region)
+{
+    const struct function_host *host = find_host(region);
+    if (host != NULL && host->runs)
+        program_supervisor_notify(&host->supervisor);
+}
+
+bool function_hosts_deploy_again(struct cluster *cluster, struct buf *error)
+{
+    if (cluster->function_hosts == NULL)
+        return true;
+    cluster_each(region, cluster)
+        if (!region->witness)
+            function_hosts_changed(aws_region_of(region), AWS_STOPPED);
+    if (!deployment_write(cluster->config, cluster->data, error))
+        return false;
+    cluster_each(region, cluster)
+        if (!region->witness && aws_region_of(region)->started)
+            function_hosts_changed(aws_region_of(region), AWS_STARTED);
+    return true;
+}
+
 bool function_hosts_open(const struct instances_config *config, struct buf *error)
 {
     struct cluster *cluster = config->cluster;

@@ -12,6 +12,10 @@
 /* Deploys the cluster's stacks, if it has any. Call it before the Regions start. */
 [[nodiscard]] bool function_hosts_open(const struct instances_config *config, struct buf *error);
 void function_hosts_changed(struct aws_region *region, enum aws_change change);
+/* Deploys the stacks again after a change of their variables, and restarts the hosts. */
+[[nodiscard]] bool function_hosts_deploy_again(struct cluster *cluster, struct buf *error);
+/* Makes the next calls of the Region's functions meet a cold start. */
+void function_hosts_renew(const struct region_process *region);
 /* All Regions have stopped. */
 void function_hosts_close(struct cluster *cluster);
 /* Returns how to reach the Region's host, which must exist. */

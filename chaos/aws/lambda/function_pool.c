@@ -229,6 +229,11 @@ void function_pool_load(struct function_pool *pool, struct function_call *call)
 static void on_idle(void *context, struct function_process *process)
 {
     struct function_pool *pool = context;
+    if (process->is_retired) {
+        function_process_free(process);
+        serve(pool);
+        return;
+    }
     struct function_call *load = steal(&pool->load);
     if (process->started_ms != 0)
         numbers_lower(&pool->load_ms, now_ms(pool) - process->started_ms);
@@ -285,6 +290,15 @@ struct function_pool *function_pool_new(const struct function_pool_config *confi
     list_init(&pool->waiting);
     check(uv_timer_init(&config->loop->uv, &pool->timer) == 0);
     return pool;
+}
+
+void function_pool_renew(struct function_pool *pool)
+{
+    list_each_of(struct function_process, process, &pool->processes) {
+        process->is_retired = true;
+        if (process->state == PROCESS_IDLE)
+            function_process_free(process);
+    }
 }
 
 void function_pool_freeze(struct function_pool *pool)

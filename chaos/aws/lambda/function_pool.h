@@ -54,6 +54,8 @@ void function_pool_free(struct function_pool *pool);
 void function_pool_call(struct function_pool *pool, struct function_call *call);
 /* Starts a process without an event. The call is done when that has loaded its handler. */
 void function_pool_load(struct function_pool *pool, struct function_call *call);
+/* Ends each process once it is idle, so that all later calls meet a cold start. */
+void function_pool_renew(struct function_pool *pool);
 /* Freezes the idle processes again, after a SIGCONT to the whole process group. */
 void function_pool_freeze(struct function_pool *pool);
 

@@ -32,6 +32,7 @@ struct function_process {
     enum function_process_state state;
     struct function_call *call; /* while it is busy */
     uint64_t started_ms;        /* the pool's; 0 once it has loaded */
+    bool is_retired;            /* the pool's: it gets no further call */
 
     const struct function_pool_config *config;
     const struct function_process_events *events;

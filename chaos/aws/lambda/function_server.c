@@ -33,7 +33,7 @@ struct function_server {
     struct loop loop;
     struct rng rng;
     struct signals signals;
-    uv_signal_t resumed;
+    uv_signal_t resumed, renewed;
     uv_timer_t timer;
     struct server *http;
     struct served_function *functions;
@@ -289,6 +289,14 @@ static void on_resumed(uv_signal_t *handle, int number)
         function_pool_freeze(server->functions[i / CALLER_COUNT].pools[i % CALLER_COUNT]);
 }
 
+static void on_renewed(uv_signal_t *handle, int number)
+{
+    struct function_server *server = container_of(handle, struct function_server, renewed);
+    (void)number;
+    for (uint32_t i = 0; i < server->function_count * CALLER_COUNT; i++)
+        function_pool_renew(server->functions[i / CALLER_COUNT].pools[i % CALLER_COUNT]);
+}
+
 /* Gives a folder with a colon in its path another name, because PYTHONPATH, NODE_PATH and PATH have
  * no escape for one. A link would lie in the same project, so the name is that of a descriptor,
  * which stays open until this process ends. `aliases` has the names so far, by their paths. */
@@ -340,6 +348,8 @@ bool function_server_run(const struct function_server_config *config)
     signals_init(&server.signals, &server.loop, on_signal, &server);
     check(uv_signal_init(&server.loop.uv, &server.resumed) == 0);
     check(uv_signal_start(&server.resumed, on_resumed, SIGCONT) == 0);
+    check(uv_signal_init(&server.loop.uv, &server.renewed) == 0);
+    check(uv_signal_start(&server.renewed, on_renewed, SIGUSR1) == 0);
     check(uv_timer_init(&server.loop.uv, &server.timer) == 0);
     uv_timer_start(&server.timer, on_tick, TICK_MS, TICK_MS);
     add_functions(&server);
@@ -352,6 +362,7 @@ bool function_server_run(const struct function_server_config *config)
     if (server.http != NULL)
         server_close(server.http);
     uv_close((uv_handle_t *)&server.resumed, NULL);
+    uv_close((uv_handle_t *)&server.renewed, NULL);
     uv_close((uv_handle_t *)&server.timer, NULL);
     signals_close(&server.signals);
     loop_deinit(&server.loop);

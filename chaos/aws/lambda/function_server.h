@@ -19,7 +19,8 @@ struct function_server_config {
     bool loads_first; /* it loads each handler before it listens, and ends if one does not load */
 };
 
-/* Serves until a signal comes. False: standard error has said why it could not. */
+/* Serves until a signal ends it. SIGUSR1 replaces the functions' processes. False: standard error
+ * has said why it could not serve. */
 bool function_server_run(const struct function_server_config *config);
 
 #endif

@@ -29,6 +29,7 @@ enum {
     ORDER_KILL = 'k',
     ORDER_PAUSE = 'p',
     ORDER_RESUME = 'r',
+    ORDER_NOTIFY = 'n',
     KILL_ROUNDS_MAX = 100, /* of a descendant that does not die, as one in the kernel may not */
     KILL_ROUND_MS = 50
 };
@@ -208,6 +209,8 @@ static void obey(struct keeping *keeping)
     keeping->lingers = order == ORDER_ASK;
     if (order == ORDER_KILL)
         kill_all(keeping);
+    else if (!keeping->ended && order == ORDER_NOTIFY)
+        kill(keeping->program, SIGUSR1);
     else if (!keeping->ended)
         kill(-keeping->program, order == ORDER_ASK     ? SIGTERM
                                 : order == ORDER_PAUSE ? SIGSTOP
@@ -334,6 +337,11 @@ void program_supervisor_ask(const struct program_supervisor *supervisor)
 void program_supervisor_kill(const struct program_supervisor *supervisor)
 {
     write_if_possible(supervisor->orders, &(char){ORDER_KILL}, 1);
+}
+
+void program_supervisor_notify(const struct program_supervisor *supervisor)
+{
+    write_if_possible(supervisor->orders, &(char){ORDER_NOTIFY}, 1);
 }
 
 void program_supervisor_pause(const struct program_supervisor *supervisor, bool paused)

@@ -45,6 +45,8 @@ const char *program_supervisor_error(const char *const *argv, int reason);
  * at once when it is asked, so the supervisor then waits for the other processes too. */
 void program_supervisor_ask(const struct program_supervisor *supervisor);
 void program_supervisor_kill(const struct program_supervisor *supervisor);
+/* Sends SIGUSR1 to the program alone. */
+void program_supervisor_notify(const struct program_supervisor *supervisor);
 /* Stops its process group, or lets it run on. */
 void program_supervisor_pause(const struct program_supervisor *supervisor, bool paused);
 /* False: it still runs. `flags` are those of waitpid. */

@@ -35,6 +35,9 @@ struct check_problem {
     const json_t *doubt; /* why its figure is not exact, and what to do; may be NULL */
 };
 
+#define CHECK_CAUSE_SCALE_OUT "scale_out"
+#define CHECK_CAUSE_RUNBOOK "runbook"
+
 /* After a function's name in a waiver, it excuses double handling, and no missed change. */
 #define CHECK_TWICE_SUFFIX ":twice"
 

@@ -1,8 +1,28 @@
 /* SPDX-License-Identifier: Apache-2.0 */
-/* The check `crashes`: neither the program nor an instance ends by itself, and each instance comes
- * back after the outage. */
+/* The check `crashes`: neither the program nor an instance ends by itself, each instance comes back
+ * after the outage, and a further one can start during it. */
 
 #include "chaos/checker/checks/checks.h"
+
+static void judge_scale_outs(struct check_finding *finding)
+{
+    struct outcome *outcome = finding->outcome;
+    for (uint32_t i = 0; i < outcome->evidence->event_count; i++) {
+        const struct evidence_event *event = &outcome->evidence->events[i];
+        if (strcmp(event->kind, EVIDENCE_SCALE_OUT_FAILED) != 0 ||
+            blame_of(outcome, BLAME_SCALE_OUT, event->region) == NULL)
+            continue;
+        check_add(finding,
+                  (struct check_problem){
+                      CHECK_FAILED,
+                      .text = outcome_text(
+                          outcome,
+                          "A new instance of your service in %s, started during the "
+                          "outage, %s.",
+                          outcome->scenario->cluster.region[event->region].name, event->text),
+                      .metric = SCENARIO_METRIC_COUNT, .cause = CHECK_CAUSE_SCALE_OUT});
+    }
+}
 
 void check_of_crashes(struct check_finding *finding)
 {
@@ -13,6 +33,7 @@ void check_of_crashes(struct check_finding *finding)
         check_add(finding, (struct check_problem){
                                CHECK_FAILED, .text = "Your program or service ended by itself.",
                                .metric = METRIC_SURVIVED});
+    judge_scale_outs(finding);
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++) {
         const char *region = outcome->scenario->cluster.region[i].name;
         const uint64_t ns = measure_instance_absence_ns(outcome, i);

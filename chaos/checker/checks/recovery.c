@@ -203,13 +203,46 @@ static void judge_runbook(struct check_finding *finding)
     const struct evidence *evidence = finding->outcome->evidence;
     for (uint32_t i = 0; i < evidence->event_count; i++)
         if (strcmp(evidence->events[i].kind, EVIDENCE_RUNBOOK_FAILED) == 0)
-            check_add(
-                finding,
-                (struct check_problem){
-                    CHECK_FAILED, .text = evidence->events[i].text,
-                    .advice = "Read that command's output. It must not need the failed Region, "
+            check_add(finding,
+                      (struct check_problem){
+                          CHECK_FAILED, .text = evidence->events[i].text,
+                          .advice =
+                              "Read that command's output. It must not need the failed Region, "
                               "so use the surviving Region's STS, and try ARC's endpoints in turn.",
-                    .metric = SCENARIO_METRIC_COUNT, .margin_ns = INFINITY, .has_output = true});
+                          .metric = SCENARIO_METRIC_COUNT, .cause = CHECK_CAUSE_RUNBOOK,
+                          .margin_ns = INFINITY, .has_output = true});
+}
+
+/* Returns when a change of Route 53's records first got through, or UINT64_MAX. A runbook that has
+ * failed on the empty Route 53 of the emulator is taken to have wanted one from the start. */
+static uint64_t find_record_change_ns(const struct outcome *outcome)
+{
+    const struct needs *needs = &outcome->evidence->needs;
+    const struct blame *of_runbook = blame_of(outcome, BLAME_RUNBOOK, SCENARIO_REGION_ALL);
+    if (of_runbook != NULL && of_runbook->kind == NEED_UNSIMULATED)
+        return 0;
+    needs_each_failure(failure, needs)
+        if (failure->kind == NEED_UNSIMULATED && needs->at[failure->need].operation != NULL &&
+            strcmp(needs->at[failure->need].operation, NEED_ROUTE53_CHANGE) == 0)
+            return failure->at_ns;
+    return UINT64_MAX;
+}
+
+/* On AWS, a change during the outage might have moved the users. So no failure stands then. */
+static void judge_record_changes(struct check_finding *finding)
+{
+    const struct evidence_fault *outage = measure_find_outage(finding->outcome);
+    const uint64_t changed_ns = find_record_change_ns(finding->outcome);
+    if (outage == NULL || changed_ns == UINT64_MAX)
+        return;
+    if (outage->to_ns == 0 || changed_ns < outage->to_ns)
+        finding->count = 0;
+    add_doubt(
+        finding, NULL,
+        "Your code moves users by changing Route 53's records, and Tidemark does not "
+        "simulate such changes.",
+        "Move users with health checks or with ARC's routing controls. Unlike Route 53's API, "
+        "these work while us-east-1 is down.");
 }
 
 void check_of_recovery(struct check_finding *finding)
@@ -230,4 +263,5 @@ void check_of_recovery(struct check_finding *finding)
         if (!(untested.chosen >> name & 1))
             judge_name(finding, name);
     judge_evidence(finding, &untested);
+    judge_record_changes(finding);
 }

@@ -111,6 +111,8 @@ bool measure_may_hurt(const struct evidence_fault *fault);
 bool measure_stops_region(const struct evidence_fault *fault);
 /* Finds the first instance that did not start, or ended by itself while its Region had no fault. */
 const struct balancer_event *measure_find_instance_crash(const struct outcome *outcome);
+/* Finds the first fault that stopped a Region or else, for lack of one, the first fault. */
+const struct evidence_fault *measure_find_outage(const struct outcome *outcome);
 /* Whether a replica was forced out of its global table. Nothing compares it with the others. */
 bool measure_has_forced_split(const struct outcome *outcome);
 /* Whether the gaps leave anything to say about waits. */

@@ -139,6 +139,15 @@ static bool is_under_fault(const struct evidence *evidence, const struct balance
     return false;
 }
 
+const struct evidence_fault *measure_find_outage(const struct outcome *outcome)
+{
+    const struct evidence *evidence = outcome->evidence;
+    for (uint32_t i = 0; i < evidence->fault_count; i++)
+        if (measure_stops_region(&evidence->faults[i]))
+            return &evidence->faults[i];
+    return evidence->fault_count > 0 ? evidence->faults : NULL;
+}
+
 const struct balancer_event *measure_find_instance_crash(const struct outcome *outcome)
 {
     unsigned down = 0;

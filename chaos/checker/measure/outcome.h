@@ -14,6 +14,7 @@
 #include "chaos/checker/lost_writes/lost_by_version.h"
 #include "chaos/checker/measure/accounting.h"
 #include "chaos/checker/measure/affected.h"
+#include "chaos/checker/measure/blame.h"
 #include "chaos/checker/measure/gap.h"
 #include "chaos/checker/measure/proven_losses.h"
 #include "chaos/checker/measure/routing.h"
@@ -125,6 +126,7 @@ struct outcome {
     struct resends resends;
     struct hollow hollow;
     struct affected affected;
+    struct blames blames;
     struct staleness_table staleness;
     struct chain_forks forks;
     struct takeover_times *home_times; /* of each of the evidence's homes.outages */

@@ -40,7 +40,8 @@ static void list_calls(const struct ownership *ownership, uint8_t region, struct
     for (uint32_t i = 0; i < ownership->history->count; i++) {
         const struct history_op *op = &ownership->history->ops[ownership->order[i]];
         const struct owner *owner = &ownership->owners[ownership->order[i]];
-        if (op->caller != CALLER_UNKNOWN && op->caller != 1 + region)
+        if (op->caller != CALLER_UNKNOWN && op->caller != 1 + region &&
+            (!ownership->forwards || op->caller > SCENARIO_REGIONS_MAX))
             continue;
         const bool is_candidate = owner->tie != TIE_OWN || owner->try == OWNERSHIP_NONE;
         to->starts_ns[to->count] = op->invoke_ns;

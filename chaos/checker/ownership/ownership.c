@@ -281,7 +281,7 @@ static void tie_candidates(const struct tying *tying)
     struct ownership *ownership = tying->ownership;
     enum { LANES = 1 + (1 << 4) }; /* all instances together, and each of operation.region */
     const struct operation_log *tries = ownership->tries;
-    const bool has_instances = tries->source == OPERATIONS_OF_BALANCER;
+    const bool has_instances = tries->source == OPERATIONS_OF_BALANCER && !ownership->forwards;
     uint64_t *starts_ns cleanup(array_free) = xcalloc((size_t)tries->count + 1, sizeof(uint64_t));
     uint64_t *sorted cleanup(array_free) = xcalloc((size_t)tries->count + 1, sizeof(uint64_t));
     struct open_tries lanes[LANES] = {0};
@@ -426,6 +426,8 @@ struct ownership *ownership_new(const struct evidence *evidence, const struct hi
     ownership->log = evidence_whole_operations(evidence);
     ownership->tries = has_tries ? evidence_requests(evidence) : ownership->log;
     ownership->margin_ns = has_tries ? 0 : OPERATION_CLOCK_MARGIN_NS;
+    needs_each(need, &evidence->needs)
+        ownership->forwards |= need->server == NEED_BY_INSTANCE;
     const size_t calls = (size_t)history->count + 1, rows = (size_t)ownership->log->count + 1,
                  tries = (size_t)ownership->tries->count + 1;
     ownership->owners = arena_calloc(arena, calls, sizeof(struct owner));

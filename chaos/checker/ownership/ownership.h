@@ -68,6 +68,7 @@ struct ownership {
     uint64_t first_ns;  /* the start of the first operation; or UINT64_MAX */
     uint64_t *open_ns;  /* by call: likewise, of those that had not ended before the call did */
     uint64_t margin_ns; /* by which the operations' times may be off */
+    bool forwards;      /* instances call each other, so any of them may work for an operation */
 };
 
 /* `history` is the judge's copy, whose versions have their makers. It borrows both. */

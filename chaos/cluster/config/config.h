@@ -202,6 +202,11 @@ json_t *config_node_to_json(const struct node *node);
 /* Sets config->stacks, and puts the triggers of a template without a Region into each Region. */
 [[nodiscard]] bool config_read_functions(struct config *config, bool with_routes,
                                          struct buf *error);
+/* Reads the files again, with the values of the resources that the emulator has `made`. Returns the
+ * `stacks`, and the `resources` that are left (chaos/template/emulated.h). NULL: `error` says why.
+ */
+[[nodiscard]] json_t *config_read_emulated(const struct config *config, const json_t *made,
+                                           struct buf *error);
 /* NULL: the Region has no stack. */
 json_t *config_stack(const struct config *config, uint16_t region);
 bool config_has_routes(const struct config *config, uint16_t region);
@@ -221,6 +226,7 @@ struct templates_request {
     bool is_optional;               /* files without any routing give the preset route53 */
     bool with_notes;                /* standard error gets the source of each value */
     bool of_functions, with_routes; /* it reads these, in place of the routing */
+    const json_t *made; /* as in struct plan_emulated; NULL: such resources are not kept */
 };
 /* Reads the files again as long as a stack imports what the last reading has found anew. It
  * initializes the plans, also if it fails. */

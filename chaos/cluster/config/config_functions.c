@@ -148,7 +148,9 @@ static void trim(const struct config *config, const char *region, json_t *stack)
         check_code(function);
         apply_variables(config, function);
         json_object_set(kept, name, function);
-        json_object_update(made_up, json_object_get(function, "made_up"));
+        json_each_member(variable, is_final, json_object_get(function, "made_up"))
+            if (json_is_true(is_final) || !config->sandbox)
+                json_object_set(made_up, variable, is_final);
         if (json_get_flag(function, "lacks_layers"))
             json_object_set_new(without_layers, name, json_true());
         if (caller != NULL &&
@@ -165,6 +167,17 @@ static void trim(const struct config *config, const char *region, json_t *stack)
     json_object_set_new(stack, "callers", called);
 }
 
+static json_t *take_stacks(const struct config *config, const struct table_plans *plans)
+{
+    json_t *stacks = json_object();
+    json_each_member(region, stack, plans->functions.stacks) {
+        trim(config, region, stack);
+        if (config_region_set(config) >> region_id_find(bytes_text(region)) & 1)
+            json_object_set(stacks, region, stack);
+    }
+    return stacks;
+}
+
 bool config_read_functions(struct config *config, bool with_routes, struct buf *error)
 {
     config->sources.stacks = config_region_set(config);
@@ -176,11 +189,23 @@ bool config_read_functions(struct config *config, bool with_routes, struct buf *
     struct table_plans plans cleanup(plans_deinit);
     if (!config_read_templates(&request, &plans, error))
         return false;
-    config->stacks = json_object();
-    json_each_member(region, stack, plans.functions.stacks) {
-        trim(config, region, stack);
-        if (config->sources.stacks >> region_id_find(bytes_text(region)) & 1)
-            json_object_set(config->stacks, region, stack);
-    }
+    config->stacks = take_stacks(config, &plans);
     return true;
+}
+
+json_t *config_read_emulated(const struct config *config, const json_t *made, struct buf *error)
+{
+    struct table_sources sources = config->sources;
+    sources.stacks = config_region_set(config);
+    const struct templates_request request = {&sources,
+                                              config->regions[0],
+                                              &config->accounts,
+                                              .of_functions = true,
+                                              .with_routes = config->service.settings.of_template,
+                                              .made = made};
+    struct table_plans plans cleanup(plans_deinit);
+    return config_read_templates(&request, &plans, error)
+               ? json_pack("{s:o, s:O}", "stacks", take_stacks(config, &plans), "resources",
+                           plans.emulated.resources)
+               : NULL;
 }

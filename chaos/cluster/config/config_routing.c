@@ -27,6 +27,8 @@ bool config_read_templates(const struct templates_request *request, struct table
         plans->routes.places = json_object_get(request->given, "places");
         plans->functions.stacks = request->of_functions ? plans_own(plans, json_object()) : NULL;
         plans->functions.with_routes = request->with_routes;
+        plans->emulated.made = request->made;
+        plans->emulated.resources = request->made != NULL ? plans_own(plans, json_array()) : NULL;
         if (!sources_read(&sources, plans, error))
             return false;
         if (!plans->exports.are_imported || json_equal(earlier, plans->exports.found) ||

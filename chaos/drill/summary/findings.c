@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Groups the problems of a drill's rows by their causes, because one mistake often shows in several
- * outages. Proven failures come before errors of the run and doubts. */
+ * outages. A failed call to another Region comes first. Then proven failures come before errors of
+ * the run and doubts. */
 
 #include "chaos/drill/summary/comparison.h"
 
@@ -10,6 +11,11 @@
 
 static const uint8_t ranks[] = {
     [OUTCOME_WRONG] = 4, [OUTCOME_SLOW] = 3, [OUTCOME_HARNESS] = 2, [OUTCOME_UNKNOWN] = 1};
+
+static unsigned rank_of(const struct finding *finding)
+{
+    return ranks[finding->exit] + (finding->problem->is_need ? ranks[OUTCOME_WRONG] : 0);
+}
 
 static struct finding *find_or_add(struct comparison *comparison, const struct row *row,
                                    const struct row_problem *problem)
@@ -131,7 +137,7 @@ void comparison_add_findings(struct comparison *comparison)
     for (uint32_t i = 0; i < comparison->finding_count; i++) { /* a stable sort */
         struct finding finding = comparison->findings[i];
         uint32_t at = i;
-        for (; at > 0 && ranks[comparison->findings[at - 1].exit] < ranks[finding.exit]; at--)
+        for (; at > 0 && rank_of(&comparison->findings[at - 1]) < rank_of(&finding); at--)
             comparison->findings[at] = comparison->findings[at - 1];
         write_texts(comparison, &finding);
         comparison->findings[at] = finding;

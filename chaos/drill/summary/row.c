@@ -12,7 +12,7 @@
 #include "chaos/checker/measure/measure.h"
 #include "chaos/cluster/config/config_scenario.h"
 #include "chaos/report/report.h"
-#include "chaos/report/summary/summary.h"
+#include "chaos/report/summary/needs.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/numbers.h"
 
@@ -120,7 +120,7 @@ static void take_figures(struct row *row, const struct outcome *outcome)
 static void take_timeline(struct row *row, const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
-    const struct evidence_fault *outage = summary_find_outage(outcome);
+    const struct evidence_fault *outage = measure_find_outage(outcome);
     const uint64_t to_ns =
         evidence->phase_count > 0 ? evidence->phases[evidence->phase_count - 1].to_ns : 0;
     const uint64_t step_ns = numbers_since(evidence->began_ns, to_ns) / ROW_STEPS;
@@ -275,6 +275,9 @@ void row_init(struct row *row, const struct outcome *outcome, const struct row_o
     row_find_problems(reader);
     take_objectives(row, outcome);
     row_quote_evidence(reader);
+    row->needs = needs_list(outcome);
+    needs_add_emulated(outcome, row->emulated = json_object());
+    row->emulator = row_keep(row, evidence_find_event(evidence, EVIDENCE_EMULATOR));
 }
 
 bool row_read(const char *folder, const struct row_outage *outage, json_t *settings,
@@ -325,6 +328,8 @@ void row_deinit(struct row *row)
     json_decref(row->strangers);
     json_decref(row->figures);
     json_decref(row->bounds);
+    json_decref(row->needs);
+    json_decref(row->emulated);
     json_decref(row->setup);
     json_decref(row->logs);
     json_decref(row->output);

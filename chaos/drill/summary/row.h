@@ -58,6 +58,7 @@ struct row_problem {
     enum outcome_exit exit;
     uint32_t details; /* how many facts its note has */
     bool is_cause;
+    bool is_need;    /* its cause is a failed call, which comes before all else */
     bool has_output; /* the row's logs belong to it */
 };
 
@@ -109,9 +110,12 @@ struct row {
     struct row_problem *problems;
     struct row_remark *remarks;
     uint32_t problem_count, problem_cap, remark_count;
-    json_t *setup;  /* a list of lines */
-    json_t *logs;   /* the paths of those that may explain its result */
-    json_t *output; /* their last lines, which only the terminal shows */
+    json_t *needs;        /* as needs_list gives them */
+    json_t *emulated;     /* the set of the services that the emulator has served */
+    const char *emulator; /* its name and version */
+    json_t *setup;        /* a list of lines */
+    json_t *logs;         /* the paths of those that may explain its result */
+    json_t *output;       /* their last lines, which only the terminal shows */
 
     const struct row *runs; /* if several count, all of them; this row is a copy of the worst */
     uint32_t run_count;

@@ -37,6 +37,11 @@ static uint32_t count_details(const json_t *note)
     return count;
 }
 
+static bool is_need(const json_t *note)
+{
+    return note_has(note, "code", "cause_need") || note_has(note, "code", "cause_resource_missing");
+}
+
 /* Takes the code and the advice of `note`, which may be NULL. Returns NULL for a key or a text that
  * the check has already. */
 static struct row_problem *add_problem(struct finder *finder, const char *key, const json_t *note,
@@ -57,7 +62,8 @@ static struct row_problem *add_problem(struct finder *finder, const char *key, c
                                     .advice = row_keep(row, json_get_text(note, "advice")),
                                     .check = finder->check,
                                     .exit = finder->exit,
-                                    .details = count_details(note)};
+                                    .details = count_details(note),
+                                    .is_need = is_need(note)};
     return problem;
 }
 
@@ -252,6 +258,9 @@ static void add_all(struct finder *finder)
     const bool crashed =
         note_has(fatal, "code", "program_crashed") || note_has(fatal, "code", "instance_crashed");
     finder->check = crashed ? CHECK_CRASHES : CHECK_COUNT;
+    json_each(note, outcome->notes)
+        if (crashed && is_need(note))
+            add_note(finder, note, false);
     if (fatal != NULL)
         add_note(finder, fatal, true);
     if (fatal != NULL && !crashed)

@@ -188,6 +188,40 @@ static void append_assumed(const struct comparison *comparison, uint32_t repeat,
             by_chance);
 }
 
+static void append_scope(const struct comparison *comparison, const struct scenario *scenario,
+                         struct buf *to)
+{
+    json_t *services cleanup(json_release) = json_object();
+    const char *emulator = NULL;
+    rows_each(row, comparison->rows) {
+        json_object_update(services, row->emulated);
+        emulator = row->emulator != NULL ? row->emulator : emulator;
+    }
+    buf_append_text(to, "A local rehearsal, not run on AWS. DynamoDB ran in real Regions of "
+                        "Tidemark, with real replication.");
+    if (!scenario->cluster.sandbox)
+        buf_append_text(to, " It ran without the sandbox, so no other service failed.");
+    if (emulator == NULL || json_object_size(services) == 0)
+        return;
+    buf_printf(to, " These services were emulated by %s: ", emulator);
+    config_list_names(services, to);
+    buf_append_text(to, ". Calls to them fail with their Region, but their data is never lost or "
+                        "delayed.");
+}
+
+static void add_allowed_ports(struct comparison *comparison, const struct scenario *scenario)
+{
+    const struct scenario_texts ports = scenario->cluster.allowed_ports;
+    struct buf text cleanup(buf_deinit) = {0};
+    if (ports.count == 0)
+        return;
+    buf_append_text(&text, "No outage reached the servers in `allow_port`: ");
+    append_starts(NULL, ports, false, "", &text);
+    buf_append_text(&text, ". If one of them runs in the failed Region on AWS, your service loses "
+                           "it there. AWS's own services need no allowed port.");
+    overview_add(&comparison->untested, "plain", "Not tested", buf_text(&text));
+}
+
 /* Each Region has records and checks of its own, so one Region's outage says nothing of theirs. */
 static void add_other_regions(struct comparison *comparison, const struct scenario *scenario)
 {
@@ -246,9 +280,9 @@ void comparison_add_tested(struct comparison *comparison, const struct compariso
 {
     const struct scenario *scenario = plan->scenario;
     struct buf text cleanup(buf_deinit) = {0};
-    buf_append_text(&text, "A local rehearsal, not run on AWS. It tests only DynamoDB.");
-    buf_append_text(&text, scenario->cluster.sandbox ? "" : " It ran without the sandbox.");
+    append_scope(comparison, scenario, &text);
     add_line(comparison, "Scope", &text);
+    add_allowed_ports(comparison, scenario);
     add_other_regions(comparison, scenario);
     add_cache(comparison, &scenario->service);
     if (scenario->service.regions != 0 && scenario->service.zone == NULL)

@@ -7,6 +7,7 @@
 #include "chaos/base/text/text.h"
 #include "chaos/checker/judge.h"
 #include "chaos/report/report.h"
+#include "chaos/report/summary/needs.h"
 #include "conflict/base/alloc.h"
 
 void comparison_deinit(struct comparison *comparison)
@@ -92,6 +93,16 @@ static void add_affected(struct comparison *comparison)
                ".",
                worst->folder);
     overview_add(&comparison->remarks, "plain", "Affected", buf_text(&text));
+}
+
+static void add_needs(struct comparison *comparison)
+{
+    json_t *all cleanup(json_decrefp) = json_array();
+    rows_each(row, comparison->rows)
+        json_array_extend(all, row->needs);
+    json_t *notes cleanup(json_decrefp) = needs_notes(all);
+    json_each(note, notes)
+        overview_add(&comparison->remarks, "plain", note_label(note), json_get_text(note, "text"));
 }
 
 json_t *comparison_object_under(json_t *object, const char *key)
@@ -221,6 +232,7 @@ void comparison_conclude(struct comparison *comparison, bool interrupted,
     if (unrun > 0)
         buf_printf(&verdict, " %s did not run.", text_counted(unrun, "more outage").text);
     comparison->verdict = bytes_copy_text(&comparison->arena, buf_view(&verdict));
+    add_needs(comparison);
     add_affected(comparison);
     add_notes(comparison, false);
     add_unset_objectives(comparison);

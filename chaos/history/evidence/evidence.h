@@ -19,6 +19,7 @@
 #include "chaos/history/home_counts.h"
 #include "chaos/history/incident.h"
 #include "chaos/history/journal/tally.h"
+#include "chaos/history/needs.h"
 #include "chaos/history/operations/operation_log.h"
 #include "chaos/history/versions.h"
 #include "chaos/scenario/scenario.h"
@@ -92,6 +93,16 @@ struct evidence_event {
 #define EVIDENCE_REFUSED_PORT EVIDENCE_SANDBOX "-refused-port" /* its text is the port */
 #define EVIDENCE_LOOKUP_FAILED EVIDENCE_SANDBOX "-lookup-failed"
 #define EVIDENCE_OUTSIDE_SANDBOX EVIDENCE_SANDBOX "-outside"
+
+/* Kinds of events of the emulator, all at the end. Their texts are its name with its version; the
+ * command that installs it; and a sentence on a resource or a value that it could not give. */
+#define EVIDENCE_EMULATOR "emulator"
+#define EVIDENCE_EMULATOR_MISSING EVIDENCE_EMULATOR "-missing"
+#define EVIDENCE_EMULATOR_LEFT_OUT EVIDENCE_EMULATOR "-left-out"
+
+/* A further instance has served in the event's Region; or it has not, and the text says why. */
+#define EVIDENCE_SCALED_OUT "scaled-out"
+#define EVIDENCE_SCALE_OUT_FAILED "scale-out-failed"
 
 /* Why a drill has stopped before its outage, and a note of the load of its tables. */
 #define EVIDENCE_SETUP "setup"
@@ -288,6 +299,7 @@ struct evidence {
     uint32_t sample_count, sample_cap;
     struct evidence_calls *calls;
     uint32_t calls_count, calls_cap;
+    struct needs needs;
     struct evidence_leader_gap *leader_gaps;
     uint32_t leader_gap_count, leader_gap_cap;
     struct evidence_loss *disk_losses; /* as they were noted */

@@ -22,6 +22,8 @@ static const char *const verbs[] = {SCENARIO_VERB_MAP(NAME_OF_VERB) NULL};
 static const char *const classes[] = {HOME_CLASS_MAP(NAME_OF) NULL};
 static const char *const balancer_kinds[] = {BALANCER_KINDS(NAME_OF) NULL};
 static const char *const incident_kinds[] = {INCIDENT_KINDS(NAME_OF) NULL};
+static const char *const need_servers[] = {NEED_SERVERS(NAME_OF) NULL};
+static const char *const need_failures[] = {NEED_FAILURES(NAME_OF) NULL};
 static const char *const fates[] = {"kept", "deleted", "gone", "gone_alone", "unexplained", NULL};
 
 static const struct line_field run_fields[] = {
@@ -138,6 +140,26 @@ static const struct line_field calls_fields[] = {
     {LINE_OF(evidence_calls, to), .type = LINE_REGION, .required = true},
     {LINE_OF(evidence_calls, count), .type = LINE_U64},
     {LINE_OF(evidence_calls, cut), .type = LINE_U64},
+    {0},
+};
+
+static const struct line_field need_fields[] = {
+    {LINE_OF(need, caller), .type = LINE_REGION, .none = SCENARIO_REGION_NONE},
+    {LINE_OF(need, region), .type = LINE_TEXT, .required = true},
+    {LINE_OF(need, service), .type = LINE_TEXT, .required = true},
+    {LINE_OF(need, operation), .type = LINE_TEXT},
+    {LINE_OF(need, resource), .type = LINE_TEXT},
+    {LINE_OF(need, server), .type = LINE_NAME, .names = need_servers, .required = true},
+    {LINE_OF(need, count), .type = LINE_U64},
+    {LINE_OF(need, at_start), .type = LINE_U64},
+    {0},
+};
+
+static const struct line_field need_failure_fields[] = {
+    {LINE_OF(need_failure, at_ns), .type = LINE_MOMENT, .required = true},
+    {LINE_OF(need_failure, need), .type = LINE_U32},
+    {LINE_OF(need_failure, kind), .type = LINE_NAME, .names = need_failures, .required = true},
+    {LINE_OF(need_failure, of_further), .type = LINE_BOOL},
     {0},
 };
 
@@ -356,6 +378,8 @@ union row {
     struct evidence_event event;
     struct evidence_loss loss;
     struct evidence_calls calls;
+    struct need need;
+    struct need_failure need_failure;
     struct evidence_leader_gap leader_gap;
     struct evidence_peak peak;
     struct evidence_function function;
@@ -436,6 +460,30 @@ static const char *add_calls(struct saved_reader *reader, const union row *row)
         return too_many;
     *arena_add(&evidence->arena, evidence->calls, evidence->calls_count, evidence->calls_cap) =
         row->calls;
+    return NULL;
+}
+
+static const char *add_need(struct saved_reader *reader, const union row *row)
+{
+    struct needs *needs = &reader->evidence->needs;
+    if (needs->count == NEEDS_MAX)
+        return too_many;
+    *arena_add(&reader->evidence->arena, needs->at, needs->count, needs->cap) = row->need;
+    return row->need.at_start > row->need.count ? "at_start: is above count" : NULL;
+}
+
+static const char *add_need_failure(struct saved_reader *reader, const union row *row)
+{
+    struct needs *needs = &reader->evidence->needs;
+    if (needs->failure_count == NEED_FAILURES_MAX)
+        return too_many;
+    if (row->need_failure.need >= needs->count)
+        return "need: is the index of no need above";
+    if (needs->failure_count > 0 &&
+        needs->failures[needs->failure_count - 1].at_ns > row->need_failure.at_ns)
+        return "at_ns: is before that of the failure above";
+    *arena_add(&reader->evidence->arena, needs->failures, needs->failure_count,
+               needs->failure_cap) = row->need_failure;
     return NULL;
 }
 
@@ -645,6 +693,8 @@ enum kind {
     EVENT,
     LOSS,
     CALLS,
+    NEED,
+    NEED_FAILURE,
     LEADER_GAP,
     PEAK,
     FUNCTION,
@@ -676,6 +726,8 @@ static const struct {
     [EVENT] = {"event", event_fields, add_event},
     [LOSS] = {"loss", loss_fields, add_loss},
     [CALLS] = {"instance_calls", calls_fields, add_calls},
+    [NEED] = {"need", need_fields, add_need},
+    [NEED_FAILURE] = {"need_failure", need_failure_fields, add_need_failure},
     [LEADER_GAP] = {"leader_gap", leader_gap_fields, add_leader_gap},
     [PEAK] = {"at_risk", peak_fields, add_peak},
     [FUNCTION] = {"function", function_fields, add_function},
@@ -741,6 +793,8 @@ void event_lines_write(const struct evidence *evidence, struct saved_sink *sink)
     WRITE_ROWS(sink, EVENT, evidence->events, evidence->event_count);
     WRITE_ROWS(sink, LOSS, evidence->disk_losses, evidence->disk_loss_count);
     WRITE_ROWS(sink, CALLS, evidence->calls, evidence->calls_count);
+    WRITE_ROWS(sink, NEED, evidence->needs.at, evidence->needs.count);
+    WRITE_ROWS(sink, NEED_FAILURE, evidence->needs.failures, evidence->needs.failure_count);
     WRITE_ROWS(sink, LEADER_GAP, evidence->leader_gaps, evidence->leader_gap_count);
     WRITE_ROWS(sink, PEAK, evidence->peaks, evidence->peak_count);
     for (uint32_t i = 0; i < evidence->function_count; i++) {

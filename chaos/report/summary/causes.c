@@ -7,6 +7,7 @@
 #include "chaos/checker/checks/checks.h"
 #include "chaos/checker/judge.h"
 #include "chaos/checker/measure/measure.h"
+#include "chaos/report/summary/needs.h"
 #include "conflict/base/alloc.h"
 #include "conflict/base/numbers.h"
 
@@ -73,7 +74,8 @@ static void explain_check(struct summary *summary)
 }
 
 /* The failback explains a table's overwrites only if it has caused at least as many. */
-static void explain_wrong_data(struct summary *summary, struct check_problem *problem)
+static void explain_wrong_data(struct summary *summary, enum scenario_check check,
+                               struct check_problem *problem)
 {
     const enum scenario_metric metric = problem->metric;
     summary->topic = "causes";
@@ -94,6 +96,12 @@ static void explain_wrong_data(struct summary *summary, struct check_problem *pr
         causes_add_early_failback(summary, (struct operation){0});
     else if (problem->checker != NULL && problem->checker->checker == CHECKER_USER)
         explain_check(summary);
+    else if (problem->cause != NULL && strcmp(problem->cause, CHECK_CAUSE_SCALE_OUT) == 0)
+        summary_blames(summary, BLAME_SCALE_OUT);
+    else if (problem->cause != NULL && strcmp(problem->cause, CHECK_CAUSE_RUNBOOK) == 0)
+        summary_blames(summary, BLAME_RUNBOOK);
+    else if (check == CHECK_RESPONSES)
+        summary_blames(summary, BLAME_OPERATIONS);
     summary->problem = NULL;
     summary->about = NULL;
 }
@@ -191,6 +199,7 @@ static void explain_failover(struct summary *summary, const struct evidence_faul
     causes_read_routing(&causes);
     causes.own_failover &= !causes.routing.died; /* its calls elsewhere were from another time */
     causes_read_operations(&causes);
+    causes.has_need = summary_blames(summary, BLAME_OPERATIONS);
     summary_throttling(summary, NOTE_CAUSE_THROTTLED, causes.outage);
     causes.lacks_replica = causes_of_replicas(&causes);
     bool of_some = causes_of_names(&causes);
@@ -222,18 +231,21 @@ void summary_causes(struct summary *summary)
 {
     const struct outcome *outcome = summary->outcome;
     const struct evidence *evidence = outcome->evidence;
-    const struct evidence_fault *fault = summary_find_outage(outcome);
+    const struct evidence_fault *fault = measure_find_outage(outcome);
     if (!is_like_drill(outcome) || fault == NULL || outcome->exit == OUTCOME_PASS ||
-        outcome->exit == OUTCOME_HARNESS || evidence->crashed_ns != 0 ||
-        measure_find_instance_crash(outcome) != NULL)
+        outcome->exit == OUTCOME_HARNESS)
         return;
     summary->topic = "causes";
+    if (evidence->crashed_ns != 0 || measure_find_instance_crash(outcome) != NULL) {
+        summary_blames(summary, BLAME_CRASH);
+        return;
+    }
     if (!outcome->overloaded)
         explain_failover(summary, fault);
     checks_each(finding, outcome)
         check_each_problem(problem, finding)
             if (problem->result == CHECK_FAILED && problem->waiver == NULL)
-                explain_wrong_data(summary, problem);
+                explain_wrong_data(summary, finding->check, problem);
 }
 
 void summary_replace_guesses(struct summary *summary)

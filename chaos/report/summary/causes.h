@@ -43,6 +43,7 @@ struct causes {
     uint64_t pinned;     /* see measure_find_pinned */
 
     bool lacks_replica; /* a table that was needed, which explains failures and queues */
+    bool has_need;      /* a failed call to another service explains the failures elsewhere */
 
     bool unrecovered; /* the operations, by the outage's end */
     struct causes_routing routing;

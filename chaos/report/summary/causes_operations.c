@@ -179,7 +179,7 @@ bool causes_of_names(const struct causes *causes)
         const struct operation *failure = &causes->names[i].failure;
         if (never_worked(&causes->names[i]) && failure->count > 0)
             note_add(causes->summary, NOTE_CAUSE_NAME_NEVER_WORKED, naming->names[i]);
-        if (causes->lacks_replica || !kept_failing(causes, i) ||
+        if (causes->lacks_replica || causes->has_need || !kept_failing(causes, i) ||
             (went_to_lost(causes, failure) && !causes->own_failover))
             continue;
         late++;
@@ -196,7 +196,7 @@ bool causes_of_names(const struct causes *causes)
                     (late > 0 || !outcome_has_operations(outcome));
     if (of_table)
         add_table(causes, stayed);
-    return named > 0 || of_table || causes->lacks_replica;
+    return named > 0 || of_table || causes->lacks_replica || causes->has_need;
 }
 
 void causes_add_last_name(const struct causes *causes)

@@ -65,7 +65,8 @@ static bool has_called_lost(const struct causes *causes, uint8_t region)
 void causes_add_failed_elsewhere(const struct causes *causes, uint8_t region, const char *error)
 {
     const char *name = facts_region(causes->outcome, region);
-    if (json_has_text(note_find(causes->summary->notes, NOTE_CAUSE_THROTTLED), "region", name))
+    if (causes->has_need ||
+        json_has_text(note_find(causes->summary->notes, NOTE_CAUSE_THROTTLED), "region", name))
         return;
     struct bytes status = bytes_text(error != NULL ? error : "");
     const bool is_redirect = text_take_prefix(&status, "status 3");

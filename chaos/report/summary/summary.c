@@ -7,6 +7,7 @@
 #include "chaos/checker/judge.h"
 #include "chaos/checker/measure/measure.h"
 #include "chaos/report/report.h"
+#include "chaos/report/summary/needs.h"
 #include "chaos/report/summary/table_rows.h"
 #include "conflict/base/alloc.h"
 
@@ -29,7 +30,8 @@ static void add_to_list(json_t *note, const char *member, const char *text)
 
 const char *summary_subject(const json_t *cause)
 {
-    return json_get_text_or(cause, "name", json_get_text_or(cause, "table", ""));
+    return json_get_text_or(cause, "name",
+                            json_get_text_or(cause, "table", json_get_text_or(cause, "call", "")));
 }
 
 void summary_give_cause(struct summary *summary, struct check_problem *problem, json_t *cause)
@@ -134,6 +136,7 @@ void report_summarize(struct outcome *outcome)
     summary.topic = "service";
     summary_requests(&summary);
     summary_sandbox(&summary);
+    summary_needs(&summary);
     summary.topic = "accounting";
     summary_accounting(&summary);
     summary.topic = "missing";

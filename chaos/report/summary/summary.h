@@ -23,7 +23,8 @@ json_t *summary_add(struct summary *summary, enum note_code code, json_t *const 
 /* Takes a note of that code, or NULL. */
 json_t *summary_take(struct summary *summary, enum note_code code, json_t *note);
 void summary_give_cause(struct summary *summary, struct check_problem *problem, json_t *cause);
-/* Returns the operation or table that a cause names, or "". Causes of one code differ only by it.
+/* Returns the operation, table or call that a cause names, or "". Causes of one code differ only by
+ * it.
  */
 const char *summary_subject(const json_t *cause);
 /* Gives a note of the timeline its time. Takes NULL. */
@@ -109,8 +110,6 @@ void summary_explain_requests(struct summary *summary);
 
 /* The Region of the gravest fault that struck one Region alone; else the first. */
 uint8_t summary_struck_region(const struct outcome *outcome);
-/* Finds the first fault that stopped a Region or else, for lack of one, the first fault. */
-const struct evidence_fault *summary_find_outage(const struct outcome *outcome);
 bool summary_has_fault(const struct outcome *outcome, enum scenario_verb verb);
 /* Returns the part of a stray's line that a report may show. */
 struct bytes summary_stray_view(const struct evidence *evidence, uint32_t index);

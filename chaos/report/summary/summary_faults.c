@@ -42,15 +42,6 @@ uint8_t summary_struck_region(const struct outcome *outcome)
     return gravest == NULL ? 0 : (uint8_t)__builtin_ctzll(gravest->regions);
 }
 
-const struct evidence_fault *summary_find_outage(const struct outcome *outcome)
-{
-    const struct evidence *evidence = outcome->evidence;
-    for (uint32_t i = 0; i < evidence->fault_count; i++)
-        if (measure_stops_region(&evidence->faults[i]))
-            return &evidence->faults[i];
-    return evidence->fault_count > 0 ? evidence->faults : NULL;
-}
-
 bool summary_has_fault(const struct outcome *outcome, enum scenario_verb verb)
 {
     for (uint32_t i = 0; i < outcome->evidence->fault_count; i++)

@@ -256,9 +256,13 @@ static void add_failure(struct summary *summary)
 {
     const struct evidence_fault *dud = judge_dud(summary->outcome);
     struct buf target cleanup(buf_deinit) = {0};
+    const char *line = evidence_find_event(summary->outcome->evidence, EVIDENCE_EMULATOR_MISSING);
     if (summary_setup_failure(summary) != NULL ||
-        note_add(summary, NOTE_RUN_FAILED, summary->outcome->evidence->harness) != NULL ||
-        dud == NULL)
+        note_add(summary, NOTE_RUN_FAILED, summary->outcome->evidence->harness) != NULL)
+        return;
+    if (judge_blames_emulator(summary->outcome))
+        note_add(summary, NOTE_EMULATOR_BLAMED, line != NULL, line == NULL, line);
+    if (dud == NULL)
         return;
     evidence_fault_print(dud, &target);
     note_add(summary, dud->refused ? NOTE_FAULT_REFUSED : NOTE_FAULT_MISSED, dud->id,

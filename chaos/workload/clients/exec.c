@@ -370,6 +370,11 @@ bool workload_exited(const struct workload *workload, int *ret_code)
     return workload->process_ended;
 }
 
+void workload_set_mask(struct workload *workload, const struct mask *mask)
+{
+    workload->config.mask = mask;
+}
+
 bool workload_never_began(const struct workload *workload)
 {
     return workload->never_began;

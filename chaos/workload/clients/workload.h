@@ -115,6 +115,8 @@ struct workload_load {
 void workload_load(const struct workload *workload, struct workload_load *ret);
 /* EXEC: the program has ended, with this code (128 + signal). */
 bool workload_exited(const struct workload *workload, int *ret_code);
+/* Replaces the mask for the commands that start from now on. */
+void workload_set_mask(struct workload *workload, const struct mask *mask);
 /* EXEC: the program has ended without doing anything: it could not be executed, or within a second
  * a shell has said so of it by its exit code. */
 bool workload_never_began(const struct workload *workload);

@@ -292,7 +292,7 @@ class Reports(Case):
 
     def test_lookups_that_fail(self):
         self.up("--service", f"{EUROPE}=http://127.0.0.1:{self.listen()[1]}")
-        unknown = [f"sqs.{USA}.amazonaws.com", "db.test"]
+        unknown = [f"db.a1.{USA}.rds.amazonaws.com", "db.test"]
         for name in unknown:
             self.assertEqual(self.inside(f"socket.gethostbyname('{name}')"), "gaierror")
         self.inside(f"put('{USA}', 'a')")

@@ -151,9 +151,10 @@ static void phases(void **state)
     must_refuse(HEAD "phases: [{for: 1s, do: link.cut}]\n",
                 "x.yaml:2: phases[0].do: a phase itself does heal-all or nothing: list other verbs "
                 "under `faults`\n");
-    must_refuse(HEAD "phases: [{until: {timeout: 1s}}]\n",
-                "x.yaml:2: phases[0].until: nothing to wait for: expected converged, caught_up, "
-                "leaders, served, warm, recovered, returned, writes or homes_written\n");
+    must_refuse(
+        HEAD "phases: [{until: {timeout: 1s}}]\n",
+        "x.yaml:2: phases[0].until: nothing to wait for: expected converged, caught_up, "
+        "leaders, served, warm, recovered, scaled_out, returned, writes or homes_written\n");
     must_refuse(HEAD "phases: [{until: {warm: true}}]\n",
                 "x.yaml:2: phases[0].until.warm: this needs a `service`\n");
     must_refuse(HEAD "phases: [{until: {writes: 0}}]\n",

@@ -4,7 +4,8 @@
 # and puts build/sdks/bin first on PATH.
 #
 #   .ci/sdks.sh STAGE...    tidy: the linters for Go and Java; sdks: what tests/live/sdks/ needs;
-#                           live: pytest and boto3 for the tests that install the pip package
+#                           live: pytest and boto3 for the tests that install the pip package, and the emulator;
+#                           asan: the emulator
 set -euo pipefail
 shopt -s inherit_errexit
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
@@ -62,7 +63,13 @@ install_sdks() {
     go build -C tests/live/programs/serverless/go -o /dev/null
 }
 
-install_live() { provide pytest venv tests/live/programs/python/pytest.txt; }
+install_asan() { provide ministack venv chaos/dependencies/requirements.txt; }
+
+install_live() {
+    provide pytest venv tests/live/programs/python/pytest.txt
+    provide boto3 venv tests/live/programs/python/boto3.txt
+    provide ministack venv chaos/dependencies/requirements.txt
+}
 
 mkdir -p "$tools/bin"
 PATH=$tools/bin:$PATH

@@ -75,6 +75,7 @@ import catch_up
 import compare
 import cost
 import dax
+import dependencies
 import door
 import elections
 import failover
@@ -447,6 +448,9 @@ class Bench:
     def elections(self) -> list[Verdict]:
         return elections.elections(self.options.beside, self.options.runs or elections.SEEDS)
 
+    def dependencies(self) -> list[Verdict]:
+        return dependencies.measure(self.options.runs or RUNS, self.options.beside)
+
     def retries(self) -> list[Verdict]:
         return retries.retries()
 
@@ -465,7 +469,7 @@ PARTS = ("single", "replication", "strong", "features", "growth", "catchup", "do
          "explore", "narrowing", "narrowing-go", "tables", "metrics", "capacity", "tls", "copies", "store",
          "store-hour", "moves", "start", "links", "realistic", "neighbours", "unused", "failover", "elections",
          "retries", "queue", "delayed", *COST_PARTS, "bulk", "reclaim", "sandbox", "instructions", "game-day",
-         "outages", "operations", "sender", "journeys", "functions", "seeded")
+         "outages", "operations", "sender", "journeys", "functions", "seeded", "dependencies")
 
 
 def read_options() -> argparse.Namespace:
@@ -493,7 +497,7 @@ def read_options() -> argparse.Namespace:
         parser.error("--only catchup, start, elections or instructions needs --beside BUILD")
     if options.beside:
         compare_builds = {"start", "explore", "narrowing", "narrowing-go", "unused", "elections", "queue",
-                          "instructions", *COST_PARTS, "game-day", "journeys", "functions"}
+                          "instructions", *COST_PARTS, "game-day", "journeys", "functions", "dependencies"}
         if not compare_builds & set(options.parts):
             options.parts.append("beside")
         if not os.access(os.path.join(options.beside, "tidemark"), os.X_OK):

@@ -44,6 +44,7 @@ struct need {
     enum need_server server;
     uint64_t count;
     uint64_t at_start; /* of those: while an instance started, or from the set-up or the check */
+    bool of_further;   /* the instance of a scale-out has made one; a saved run lacks this */
 };
 
 struct need_failure {

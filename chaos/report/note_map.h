@@ -226,7 +226,7 @@ NOTE(ONE_REGION_CALLED, CAVEAT, UNTESTED, "Sandbox",
 NOTE(NEEDS, FIGURE, HIDE, "Needs", "<{caller} calls><Your commands call{-commands}> {region}: "
      "{calls,}<, and {more} more>.")
 NOTE(NEED, PHRASE, HIDE, "", "{call} (<at start{-only_at_start}><at start, and {-at_start}>"
-     "<{count} call[|s]>)")
+     "<{count} call[|s]><; {failed} failed>)")
 NOTE(RESOURCE_MISSING, WARNING, CLUE, "Emulator", "The call {call} found no such resource in "
      "{region}.", "If your code needs it, define it for {region} in a template under `tables`<, or "
      "make it in `setup`{-by_setup}>.")
@@ -453,8 +453,9 @@ NOTE(CALLER, PHRASE, HIDE, "", "<Your service in {region}><Your program{-program
      "{-runbook}>")
 CAUSE(CAUSE_NEED, "{caller} needs {region}: its call to {call} failed, because <that Region was "
       "down{-down}><the link to it was cut{-link}><it got a 5xx or no response{-unserved}>.",
-      "<Give each Region its own copy of that resource, and call the one in AWS_REGION. Or fall "
-      "back to such a copy when the call fails.{-of_aws}><Serve the request in the caller's own "
+      "<Call the endpoint of the Region in AWS_REGION, and give each Region its own copy of any "
+      "resource. Or fall back to that Region when the call fails.{-of_aws}>"
+      "<Serve the request in the caller's own "
       "Region when that call fails.{-of_service}><Make your runbook work without {region}. For "
       "example, use the surviving Region's STS, and move users with ARC's routing controls, whose "
       "endpoints it should try in turn.{-of_runbook}>")

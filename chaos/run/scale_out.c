@@ -37,6 +37,11 @@ bool scale_out_is_over(struct run *run)
         run->scaling_out &= ~(1u << region->index);
         if (failure != NULL)
             dependencies_note_refusals(run->dependencies, region);
+        const struct need *skipped = dependencies_find_skipped(run->dependencies, region);
+        if (failure == NULL && skipped != NULL)
+            evidence_event(&run->evidence, run->loop.mono_ns, (uint8_t)region->index,
+                           EVIDENCE_SCALE_OUT_SKIPPED, "%s in %s", skipped->service,
+                           skipped->region);
         evidence_event(&run->evidence, run->loop.mono_ns, (uint8_t)region->index,
                        failure != NULL ? EVIDENCE_SCALE_OUT_FAILED : EVIDENCE_SCALED_OUT, "%s",
                        failure != NULL ? failure : "has served");

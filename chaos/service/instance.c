@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "chaos/base/os/network.h"
+#include "chaos/base/os/paths.h"
 #include "chaos/base/os/program_output.h"
 #include "chaos/base/text/file.h"
 #include "chaos/base/text/text_output.h"
@@ -222,20 +223,39 @@ static void on_start_timer(uv_timer_t *timer)
 }
 
 /* Returns 0 or an errno. */
+/* Copies the variables, but with an empty TMPDIR. On AWS, a new instance has no cached files. */
+static bool give_own_folder(const struct instance *instance, struct text_list *ret)
+{
+    const struct text_list *shared = &instance->instances->environment;
+    char *folder cleanup(text_release) =
+        text_new("%s/tmp-%s", instance->instances->config.cluster->data, instance->region->name);
+    char *path cleanup(text_release) = paths_make(folder, 0700) ? realpath(folder, NULL) : NULL;
+    if (path == NULL)
+        return false;
+    text_list_add(ret, "TMPDIR=%s", path);
+    for (uint32_t i = 0; i < shared->count; i++)
+        if (!bytes_starts_with(bytes_text(shared->at[i]), bytes_literal("TMPDIR=")))
+            text_list_add(ret, "%s", shared->at[i]);
+    return true;
+}
+
 static int spawn(struct instance *instance)
 {
     struct text_list *environment = &instance->instances->environment;
-    struct text_list own cleanup(text_list_deinit) = {0};
+    struct text_list own cleanup(text_list_deinit) = {0},
+                         of_further cleanup(text_list_deinit) = {0};
     int fd cleanup(file_close) = program_output_open(instance->log);
     if (fd < 0)
         return errno;
     instance->log_from = lseek(fd, 0, SEEK_END);
     exec_place(environment, instance->region->name, strrchr(instance->address, ':') + 1);
+    if (instance->is_further && !give_own_folder(instance, &of_further))
+        return errno;
     if (instance->instances->settings->of_template)
         instances_list_function_command(instance->instances->config.cluster, &own);
     const struct program_supervisor_config config = {
         own.count > 0 ? own.at : (char *const *)(uintptr_t)instance->instances->settings->exec,
-        environment->at,
+        instance->is_further ? of_further.at : environment->at,
         fd,
         SUPERVISOR_OUTPUT_MAX,
         instance->network != NULL ? &instance->network->entry : NULL,

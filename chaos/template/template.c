@@ -268,7 +268,14 @@ static const struct node *parameter_value(struct template_scope *scope, const st
     const char *kind = type != NULL && type->text != NULL ? type->text : "";
     const char *name = parameter->key, *value = scope_find_given(scope, name);
     bool list = strstr(kind, "List") != NULL;
-    if (value == NULL && strstr(kind, "::Parameter::Value") != NULL)
+    const bool is_stored = value == NULL && strstr(kind, "::Parameter::Value") != NULL;
+    if (is_stored && scope->keeps_references && !list && standard != NULL &&
+        standard->text != NULL) {
+        char *reference cleanup(text_release) =
+            text_new(TEMPLATE_REFERENCE "ssm:%s}}", standard->text);
+        return scope_make_text(scope, at, bytes_text(reference));
+    }
+    if (is_stored)
         return scope_fail(scope, at, "parameter %.80s is stored in Systems Manager" GIVE_IT, name,
                           name);
     if (value == NULL && !find_stack_value(scope, name, &value))

@@ -158,8 +158,11 @@ static const struct node *call_condition(struct template_scope *scope, const str
     if (condition == NULL)
         return name == NULL ? NULL
                             : scope_fail(scope, argument, "there is no condition %.80s", name);
-    return scope_truth_of(scope, condition, &holds) ? scope_make_truth(scope, argument, holds)
-                                                    : NULL;
+    const bool keeps_references = scope->keeps_references;
+    scope->keeps_references = false; /* a condition needs the value itself */
+    const bool is_known = scope_truth_of(scope, condition, &holds);
+    scope->keeps_references = keeps_references;
+    return is_known ? scope_make_truth(scope, argument, holds) : NULL;
 }
 
 static const struct node *call_if(struct template_scope *scope, const struct node *arguments)

@@ -67,7 +67,7 @@ def time_drill(build: str, folder: str, *options: str) -> tuple[float, float]:
 def measure(runs: int, beside: str | None) -> list[Verdict]:
     drills = {
         "the billing example": time_drill(BUILD, f"{ROOT}/docs/examples/billing", "--accept", "crashes", "--service",
-                                          f"{sys.executable} server.py"),
+                                          f"{sys.executable} billing.py"),
         "nine calls a request": time_drill(BUILD, PROJECT, "--tables", "template.yaml", "--health", "/health",
                                            "--service", "node ../js/dependencies.mjs", "--routing", "quick",
                                            "--request", "POST /orders/{id}")}

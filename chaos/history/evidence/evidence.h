@@ -102,6 +102,7 @@ struct evidence_event {
 
 /* A further instance has served in the event's Region; or it has not, and the text says why. */
 #define EVIDENCE_SCALED_OUT "scaled-out"
+#define EVIDENCE_SCALE_OUT_SKIPPED "scale-out-skipped" /* the service and Region of such a call */
 #define EVIDENCE_SCALE_OUT_FAILED "scale-out-failed"
 
 /* Why a drill has stopped before its outage, and a note of the load of its tables. */

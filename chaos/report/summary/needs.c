@@ -28,29 +28,34 @@ static const char *caller_of(const struct outcome *outcome, const struct need *n
 
 /* ---- Needs ---- */
 
-static void add_to_list(const struct outcome *outcome, const struct need *need, json_t *list)
+static void add_to_list(const struct outcome *outcome, const struct need *need, uint32_t failed,
+                        json_t *list)
 {
     const char *caller = caller_of(outcome, need);
     const uint64_t later = need->count - need->at_start;
     if (caller != NULL ? need->count > 0 && strcmp(caller, need->region) != 0 : later > 0)
-        json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:I, s:b}", "caller",
+        json_array_append_new(list, json_pack("{s:s, s:s, s:o, s:I, s:i, s:b}", "caller",
                                               caller != NULL ? caller : "", "region", need->region,
                                               "call", call_of(need), "count", (json_int_t)later,
-                                              "at_start", caller != NULL && need->at_start > 0));
+                                              "failed", (int)failed, "at_start",
+                                              caller != NULL && need->at_start > 0));
 }
 
 json_t *needs_list(const struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
     json_t *list = json_array();
+    uint32_t failed[NEEDS_MAX] = {0};
+    needs_each_failure(failure, &evidence->needs)
+        failed[failure->need] += failure->kind < NEED_NOT_FOUND;
     needs_each(need, &evidence->needs)
-        add_to_list(outcome, need, list);
+        add_to_list(outcome, need, failed[need - evidence->needs.at], list);
     for (uint32_t i = 0; i < evidence->calls_count; i++)
         add_to_list(outcome,
                     &(struct need){evidence->calls[i].from,
                                    facts_region(outcome, evidence->calls[i].to), NEED_DYNAMODB,
                                    .count = evidence->calls[i].count},
-                    list);
+                    0, list);
     return list;
 }
 
@@ -68,6 +73,8 @@ static json_t *group(const json_t *list)
         json_t *kept = json_object_get(calls, json_get_text(entry, "call"));
         if (json_get_whole(entry, "count") > json_get_whole(kept, "count"))
             json_object_set(kept, "count", json_object_get(entry, "count"));
+        if (json_get_whole(entry, "failed") > json_get_whole(kept, "failed"))
+            json_object_set(kept, "failed", json_object_get(entry, "failed"));
         if (json_get_flag(entry, "at_start"))
             json_object_set(kept, "at_start", json_true());
     }
@@ -85,7 +92,8 @@ json_t *needs_notes(const json_t *list)
             const bool at_start = json_get_flag(entry, "at_start");
             if (json_array_size(shown) < CALLS_SHOWN_MAX)
                 json_array_append_new(shown, note_new(NOTE_NEED, call, at_start && count == 0,
-                                                      at_start && count > 0, count));
+                                                      at_start && count > 0, count,
+                                                      json_get_whole(entry, "failed")));
         }
         const char *caller = json_get_text(first, "caller");
         const uint64_t more = json_object_size(calls) - json_array_size(shown);

@@ -10,8 +10,8 @@
 /* Lists the calls from one Region to another, also those to DynamoDB. The lists of several runs may
  * be joined. */
 json_t *needs_list(const struct outcome *outcome);
-/* Returns a note for each pair of Regions in such a list. A call has its count in the run that made
- * it most often. */
+/* Returns a note for each pair of Regions in such a list. A call has its highest counts of any
+ * run. */
 json_t *needs_notes(const json_t *list);
 /* Adds the names of the services that the emulator has served to this set. */
 void needs_add_emulated(const struct outcome *outcome, json_t *services);

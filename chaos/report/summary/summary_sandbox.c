@@ -84,7 +84,8 @@ void summary_sandbox(struct summary *summary)
     blocked |= add_refused_ports(summary, ports) != NULL;
     if (sandbox && !blocked && evidence_is_of_drill(evidence) && evidence->fault_count == 0 &&
         evidence->tally.requests == 0 && !has_only_rejections(&evidence->journeys) &&
-        !evidence_has_event(evidence, EVIDENCE_NOT_STARTED))
+        !evidence_has_event(evidence, EVIDENCE_NOT_STARTED) &&
+        !evidence_has_event(evidence, EVIDENCE_EMULATOR_MISSING))
         note_add(summary, NOTE_SANDBOX_UNUSED);
     if (!untested_lacks_sandbox(summary->outcome))
         note_add(summary, sandbox ? NOTE_NO_LOOKUP_FAILED : NOTE_DNS_WITHOUT_SANDBOX,

@@ -1,6 +1,6 @@
 tables: template.yaml
 parameters: {'AWS::Region': 'us-east-1,eu-west-1'}
-service: {exec: python3 server.py, health: /health, preset: quick}
+service: {exec: python3 billing.py, health: /health, preset: quick}
 drill:
   requests: ['PUT /invoices/{id}']
   rto: 15s

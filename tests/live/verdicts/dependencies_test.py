@@ -67,6 +67,7 @@ class Starts(Project):
         drill = self.play_secret("fallback", PINNED="secret", FALLBACK="1")
         self.assertEqual(drill.code, PASS, drill.printed)
         self.assertEqual(needs(drill.report()), {(EUROPE, USA): [SECRET]})
+        self.assertGreater(notes.one(drill.report(), "needs")["calls"][0]["failed"], 0)
         notes.one(drill.report(), "scaled_out", region=EUROPE)
         self.assertIn("POST", (drill.run() / f"service-{EUROPE}-further.log").read_text())
 
@@ -75,6 +76,16 @@ class Starts(Project):
                                  PINNED="secret", FALLBACK="1")
         self.assertEqual(drill.code, PASS, drill.printed)
         notes.one(drill.report(), "scale_out_untested", region=EUROPE)
+
+    def test_a_file_that_the_first_instance_has_left_gives_no_pass(self):
+        def play(name):
+            cache = {"temporary": "$TMPDIR", "fixed": "."}[name] + f"/{name}-$AWS_REGION"
+            script = f"mkdir {cache} || export NOT_AT_START=1; exec python3 service.py"
+            return self.play_secret(name, "sh", "-c", script, PINNED="secret", AT_START="1")
+
+        temporary, fixed = self.side_by_side(play, ["temporary", "fixed"]).values()
+        self.check_first_cause(temporary, WRONG, "cause_need", SECRET)
+        self.assertEqual((fixed.code, list(fixed.problems())), (UNKNOWN, ["crashes"]), fixed.printed)
 
     def test_a_secret_without_a_replica(self):
         text = (self.folder / "template.yaml").read_text()

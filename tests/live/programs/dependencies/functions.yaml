@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 # A function whose variables come from resources that have no name, and from a parameter that `setup` makes.
 Transform: AWS::Serverless-2016-10-31
+Parameters:
+  Limit: {Type: 'AWS::SSM::Parameter::Value<String>', Default: /orders/limit}
 Resources:
   Jobs: {Type: AWS::SQS::Queue}
   Done: {Type: AWS::SNS::Topic}
@@ -35,6 +37,7 @@ Resources:
           SECRET: !Ref Token
           PASSWORD: !Sub '{{resolve:secretsmanager:${Token}:SecretString:password}}'
           COLOUR: '{{resolve:ssm:/by/hand}}'
+          LIMIT: !Ref Limit
           KEY: !GetAtt Key.Arn
           ISSUER: !GetAtt Pool.ProviderURL
           POOL: !Ref Pool

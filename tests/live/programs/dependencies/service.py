@@ -37,9 +37,9 @@ def pool_id(region):
 
 def secret(region):
     value = client("secretsmanager", region).get_secret_value(SecretId="prod/db")["SecretString"]
-    assert json.loads(value)["password"].endswith("battery")
+    assert json.loads(value)["db"]["password"].endswith("battery")
     if "PRINTS" in os.environ:
-        print(value, json.loads(value)["password"], flush=True)
+        print(value, json.loads(value)["db"]["password"], flush=True)
 
 
 def parameter(region):

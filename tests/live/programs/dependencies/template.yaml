@@ -14,7 +14,7 @@ Resources:
     Type: AWS::SecretsManager::Secret
     Properties:
       Name: prod/db
-      SecretString: '{"password": "correct-horse-battery"}'
+      SecretString: '{"db": {"password": "correct-horse-battery"}}'
       ReplicaRegions: [{Region: eu-west-1}]
   Limit:
     Type: AWS::SSM::Parameter

@@ -4028,10 +4028,11 @@ components:
                 text: {type: string, description: "One sentence, and then the steps of one such journey."}
                 cause:
                   type: string
-                  enum: [stale_read, local_state, stale_cache, one_region, overload, runbook, scale_out]
+                  enum: [stale_read, local_state, stale_cache, one_region, overload, runbook, scale_out, held_up]
                   description: "Of `responses`: the example missed its own write, changed Region and lost its session,
                     changed Region and got old data, or stayed in one Region. `overload`: a busy machine has made a missed time unknown.
-                    `runbook`: its command has failed. `scale_out`: a new instance has failed during the outage."
+                    `runbook`: its command has failed. `scale_out`: a new instance has failed during the outage.
+                    `held_up`: a trigger's function has waited for the dead Region."
                 causes:
                   type: array
                   items: {$ref: "#/components/schemas/Note"}

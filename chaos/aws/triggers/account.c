@@ -337,6 +337,8 @@ static void list_changes(const struct audit *audit, const struct account *accoun
         change_list_new(&audit->tally, account->question, &count);
     for (struct change_fate *fate = fates; fate < fates + count; fate++) {
         numbers_raise(&fate->made_ns, evidence->began_ns);
+        if (fate->failed_ns < evidence->began_ns)
+            fate->failed_ns = fate->handled_ns = 0;
         if (fate->arrived_ns != 0)
             numbers_raise(&fate->arrived_ns, fate->made_ns);
         const uint8_t region = index_of(&evidence->scenario->cluster, fate->write.version.origin);
@@ -344,6 +346,8 @@ static void list_changes(const struct audit *audit, const struct account *accoun
             .item = fate->item,
             .made_ns = fate->made_ns,
             .arrived_ns = fate->arrived_ns,
+            .failed_ns = fate->failed_ns,
+            .handled_ns = fate->handled_ns,
             .takers = fate->takers,
             .handlers = fate->handlers,
             .as_new = fate->as_new,

@@ -17,7 +17,8 @@ struct change_entry {
     uint32_t partition;
     uint32_t seen; /* the Regions whose present replica has a record of it */
     uint32_t handlers, discarders, broken_calls;
-    uint64_t item, made_ns, arrived_ns; /* these five are as in struct change_fate */
+    uint64_t item, made_ns, arrived_ns; /* these seven are as in struct change_fate */
+    uint64_t failed_ns, handled_ns;
     uint32_t takers, as_new;
     bool due, early, taken, repeated, removal;
     bool deleted;    /* with its whole table */
@@ -114,7 +115,10 @@ void change_note(struct change_tally *tally, const struct change *change, uint32
     entry->due |= event == CHANGE_DUE;
     entry->taken |= event == CHANGE_AWAITED;
     entry->early |= event == CHANGE_EARLY;
-    if (event == CHANGE_HANDLED) {
+    if (event == CHANGE_FAILED) {
+        entry->failed_ns = entry->failed_ns != 0 ? entry->failed_ns : now_ns;
+    } else if (event == CHANGE_HANDLED) {
+        entry->handled_ns = entry->handlers != 0 ? entry->handled_ns : now_ns;
         entry->repeated |= entry->handlers >> region & 1;
         entry->handlers |= 1U << region;
         entry->as_new |= (uint32_t)change->inserts << region;
@@ -458,6 +462,8 @@ struct change_fate *change_list_new(const struct change_tally *tally,
             (struct change_fate){.item = entry->item,
                                  .made_ns = entry->made_ns != 0 ? entry->made_ns : entry->at_ns,
                                  .arrived_ns = entry->arrived_ns,
+                                 .failed_ns = entry->failed_ns,
+                                 .handled_ns = entry->failed_ns != 0 ? entry->handled_ns : 0,
                                  .write = entry->write,
                                  .partition = entry->partition,
                                  .takers = entry->takers,

@@ -51,6 +51,7 @@ enum change_event {
     CHANGE_DUE,     /* a stream has it, and the function should get it */
     CHANGE_AWAITED, /* the same, after the start of a trigger on that stream: as CHANGE_TAKEN */
     CHANGE_HANDLED,
+    CHANGE_FAILED,     /* a call has failed at it */
     CHANGE_BROKEN_OFF, /* it was in a call without an answer, which may have run to its end */
     CHANGE_TAKEN, /* a trigger has read it for the function, so it is due even if it is early */
     CHANGE_DISCARDED
@@ -105,7 +106,7 @@ struct change_counts change_count(const struct change_tally *tally,
                                   struct change_question question);
 
 struct change_fate { /* the members are as in struct evidence_change */
-    uint64_t item, made_ns, arrived_ns;
+    uint64_t item, made_ns, arrived_ns, failed_ns, handled_ns;
     struct op_write write;
     uint32_t partition, takers, handlers, as_new;
     bool removal, discarded, never;

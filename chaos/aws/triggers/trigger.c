@@ -154,8 +154,11 @@ static void settle(const struct trigger_call *call, enum batcher_result result, 
     uint64_t now_ms = aws_now_ms(region);
     uint32_t handled = batcher_answered(call->lane, &trigger->rules, result, body, now_ms);
     note_records(call, handled, CHANGE_HANDLED);
-    if (handled < sent && result != BATCHER_NOT_RUN && call->audit != NULL)
+    if (handled < sent && result != BATCHER_NOT_RUN && call->audit != NULL) {
         call->audit->failed_calls++;
+        change_note(&call->audit->tally, &call->lane->records[handled].change,
+                    region->process->index, CHANGE_FAILED, uv_hrtime());
+    }
     if (handled < sent && result == BATCHER_RETURNED) {
         buf_reset(&trigger->problem);
         bool is_json = payload_find(body, "", &(struct bytes){0});

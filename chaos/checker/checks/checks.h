@@ -36,6 +36,7 @@ struct check_problem {
 };
 
 #define CHECK_CAUSE_SCALE_OUT "scale_out"
+#define CHECK_CAUSE_HELD_UP "held_up"
 #define CHECK_CAUSE_RUNBOOK "runbook"
 
 /* After a function's name in a waiver, it excuses double handling, and no missed change. */

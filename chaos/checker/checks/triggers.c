@@ -228,11 +228,26 @@ static void add_gap(struct check_finding *finding, const char *name, const char 
                                               .metric = SCENARIO_METRIC_COUNT});
 }
 
+static void add_held_up(struct check_finding *finding)
+{
+    blames_each(blame, finding->outcome)
+        if (blame->victim == BLAME_TRIGGER && blame->function != NULL)
+            check_add(finding, (struct check_problem){
+                                   CHECK_FAILED, blame->function,
+                                   .text = outcome_text(
+                                       finding->outcome,
+                                       "Function %s failed at a change, and did not handle it "
+                                       "during the outage.",
+                                       blame->function),
+                                   .metric = SCENARIO_METRIC_COUNT, .cause = CHECK_CAUSE_HELD_UP});
+}
+
 void check_of_triggers(struct check_finding *finding)
 {
     const struct evidence *evidence = finding->outcome->evidence;
     if (!evidence->lists_functions && evidence->scenario->cluster.functions.count > 0)
         add_gap(finding, NULL, "this run did not record its triggers' calls", "Run it again.");
+    add_held_up(finding);
     for (uint32_t i = 0; i < evidence->function_count; i++) {
         const struct evidence_function *function = &evidence->functions[i];
         finding->checked += function->change_count;

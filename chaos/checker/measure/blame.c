@@ -32,7 +32,7 @@ static void add_blame(struct outcome *outcome, enum blame_victim victim,
                       const struct need_failure *failure, uint64_t count)
 {
     const struct blame blame = {victim, failure->kind, &outcome->evidence->needs.at[failure->need],
-                                count};
+                                .count = count};
     struct blames *all = &outcome->blames;
     uint32_t at = 0;
     while (at < all->count && (victim != BLAME_OPERATIONS || all->at[at].need != blame.need))
@@ -199,6 +199,37 @@ static void blame_crash(struct outcome *outcome, uint8_t caller, uint64_t at_ns)
                (struct user_span){numbers_since(CRASH_NS, at_ns), at_ns});
 }
 
+/* A change that fails in the outage's last moments may only have had no time for a retry. */
+static bool is_held_up(const struct evidence_change *change, const struct evidence_fault *outage)
+{
+    return change->failed_ns >= outage->from_ns && change->failed_ns + CRASH_NS < outage->to_ns &&
+           (change->handled_ns == 0 || change->handled_ns >= outage->to_ns);
+}
+
+static void blame_trigger(struct outcome *outcome, const struct evidence_fault *outage,
+                          const struct evidence_function *function)
+{
+    const struct needs *needs = &outcome->evidence->needs;
+    const struct evidence_change *first = NULL;
+    for (uint32_t i = 0; i < function->change_count; i++)
+        if (is_held_up(&function->changes[i], outage) &&
+            (function->changes[i].takers & ~outage->regions) != 0 &&
+            (first == NULL || function->changes[i].failed_ns < first->failed_ns))
+            first = &function->changes[i];
+    const struct need_failure *last = NULL;
+    needs_each_failure(failure, needs) {
+        const uint8_t caller = needs->at[failure->need].caller;
+        if (first != NULL && failure->kind == NEED_DOWN && caller < SCENARIO_REGIONS_MAX &&
+            (first->takers & ~outage->regions) >> caller & 1 &&
+            failure->at_ns <= first->failed_ns && failure->at_ns + CRASH_NS >= first->failed_ns)
+            last = failure;
+    }
+    if (last == NULL)
+        return;
+    add_blame(outcome, BLAME_TRIGGER, last, 1);
+    outcome->blames.at[outcome->blames.count - 1].function = function->name;
+}
+
 void blame_find(struct outcome *outcome)
 {
     const struct evidence *evidence = outcome->evidence;
@@ -209,6 +240,8 @@ void blame_find(struct outcome *outcome)
     for (uint8_t i = 0; i < outcome->scenario->cluster.data_count; i++)
         blame_operations(outcome, outage, i);
     blame_operations(outcome, outage, SCENARIO_REGION_NONE);
+    for (uint32_t i = 0; i < evidence->function_count; i++)
+        blame_trigger(outcome, outage, &evidence->functions[i]);
     if (crash != NULL)
         blame_crash(outcome, crash->region, crash->at_ns);
     if (evidence->crashed_ns != 0)

@@ -9,19 +9,28 @@
  * failed while a good one was open, and no bad one. Each name then has the need that it has blamed
  * most. A health check counts as an operation.
  *
- * A crash, a runbook and a further instance each blame their last failed call. */
+ * A crash, a runbook and a further instance each blame their last failed call. So does a
+ * trigger's function, if it has failed at a change just after a call to a dead Region, and has not
+ * handled that change before the outage ended. */
 
 #include "chaos/history/needs.h"
 
 struct outcome;
 
-enum blame_victim : uint8_t { BLAME_OPERATIONS, BLAME_CRASH, BLAME_RUNBOOK, BLAME_SCALE_OUT };
+enum blame_victim : uint8_t {
+    BLAME_OPERATIONS,
+    BLAME_CRASH,
+    BLAME_RUNBOOK,
+    BLAME_SCALE_OUT,
+    BLAME_TRIGGER
+};
 
 struct blame {
     enum blame_victim victim;
     enum need_failure_kind kind;
     const struct need *need;
-    uint64_t count; /* of the victims */
+    uint64_t count;       /* of the victims */
+    const char *function; /* of BLAME_TRIGGER */
 };
 
 struct blames { /* those of operations come first, by their counts; the others by their times */

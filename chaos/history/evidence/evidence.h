@@ -253,6 +253,8 @@ struct evidence_change {
     uint64_t item;       /* a hash of its key */
     uint64_t made_ns;    /* of its first stream record; began_ns if that is older */
     uint64_t arrived_ns; /* when it had reached the other Regions; 0: it never did */
+    uint64_t failed_ns;  /* when a call first failed at it; 0: none did */
+    uint64_t handled_ns; /* when such a change was first handled; 0: it never was */
     uint64_t takers;     /* a trigger of these Regions has read it for the function */
     uint64_t handlers;   /* a call with it has succeeded in these */
     uint64_t as_new;     /* those of the handlers in which it was an INSERT */

@@ -195,6 +195,8 @@ static const struct line_field change_fields[] = {
     {LINE_OF(evidence_change, region), .type = LINE_REGION, .none = SCENARIO_REGION_NONE},
     {LINE_OF(evidence_change, made_ns), .type = LINE_MOMENT, .required = true},
     {LINE_OF(evidence_change, arrived_ns), .type = LINE_MOMENT},
+    {LINE_OF(evidence_change, failed_ns), .type = LINE_MOMENT},
+    {LINE_OF(evidence_change, handled_ns), .type = LINE_MOMENT},
     {LINE_OF(evidence_change, takers), .type = LINE_REGIONS},
     {LINE_OF(evidence_change, handlers), .type = LINE_REGIONS},
     {LINE_OF(evidence_change, as_new), .type = LINE_REGIONS},

@@ -100,6 +100,8 @@ static void explain_wrong_data(struct summary *summary, enum scenario_check chec
         summary_blames(summary, BLAME_SCALE_OUT);
     else if (problem->cause != NULL && strcmp(problem->cause, CHECK_CAUSE_RUNBOOK) == 0)
         summary_blames(summary, BLAME_RUNBOOK);
+    else if (problem->cause != NULL && strcmp(problem->cause, CHECK_CAUSE_HELD_UP) == 0)
+        summary_blames(summary, BLAME_TRIGGER);
     else if (check == CHECK_RESPONSES)
         summary_blames(summary, BLAME_OPERATIONS);
     summary->problem = NULL;

@@ -2,6 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Drills of services that need more than their table. The programs are in programs/dependencies."""
 
+import json
 import shutil
 import subprocess
 from pathlib import Path
@@ -16,6 +17,8 @@ SECRET = "Secrets Manager GetSecretValue prod/db"
 CALLS = {"secret": SECRET, "parameter": "SSM GetParameter /orders/limit", "bucket": f"S3 PutObject receipts-{USA}",
          "queue": "SQS SendMessage charges", "topic": "SNS Publish placed", "bus": "EventBridge PutEvents shop",
          "key": "KMS Encrypt alias/cards", "pool": "Cognito jwks.json Users"}
+REGIONS = {"primary": repr(USA), "own": None}  # of a function's client
+STREAM = "arn:aws:dynamodb:${AWS::Region}:000000000000:table/orders/stream/latest"
 
 
 class Correct(Project):
@@ -114,6 +117,24 @@ class Functions(Project):
         drill = self.play_functions("renewed", "destroyed", PINNED="1")
         self.check_first_cause(drill, WRONG, "cause_need", SECRET)
         self.assertEqual(drill.problems()["crashes"][0]["cause"], "scale_out")
+
+    def test_a_streams_function_that_waits_for_the_primary(self):
+        def play(region):
+            (self.folder / f"{region}.json").write_text(json.dumps({
+                "Transform": "AWS::Serverless-2016-10-31", "Resources": {"Receipts": {
+                    "Type": "AWS::Serverless::Function", "Properties": {
+                        "Runtime": "python3.15", "Handler": "index.handle", "Timeout": 20,
+                        "InlineCode": f"import boto3\nssm = boto3.client('ssm', {REGIONS[region]})\n"
+                                      "def handle(event, context): ssm.get_parameter(Name='/orders/limit')",
+                        "Events": {"Order": {"Type": "DynamoDB", "Properties": {
+                            "StartingPosition": "TRIM_HORIZON", "Stream": {"Fn::Sub": STREAM}}}}}}}}))
+            file = self.describe(region, *SERVICE, tables=["template.yaml", f"{region}.json"])
+            return self.play(file, "--accept", "triggers=Receipts:twice", env=self.variables(USES=""))
+
+        pinned, own = self.side_by_side(play, REGIONS).values()
+        self.check_first_cause(pinned, WRONG, "cause_need", CALLS["parameter"])
+        pinned.recheck()
+        self.assertEqual(own.code, PASS, own.printed)
 
 
 class Runbook(Project):

@@ -14,6 +14,9 @@ Resources:
     Type: AWS::SecretsManager::Secret
     Properties:
       GenerateSecretString: {SecretStringTemplate: '{"user": "admin"}', GenerateStringKey: password}
+  Plain:
+    Type: AWS::SecretsManager::Secret
+    Properties: {GenerateSecretString: {}}
   Key: {Type: AWS::KMS::Key}
   Pool: {Type: AWS::Cognito::UserPool}
   App:
@@ -36,6 +39,7 @@ Resources:
           BUCKET: !Ref Files
           SECRET: !Ref Token
           PASSWORD: !Sub '{{resolve:secretsmanager:${Token}:SecretString:password}}'
+          PLAIN: !Sub '{{resolve:secretsmanager:${Plain}}}'
           COLOUR: '{{resolve:ssm:/by/hand}}'
           LIMIT: !Ref Limit
           KEY: !GetAtt Key.Arn

@@ -18,7 +18,7 @@ dynamodb, sqs, sns, s3, secrets, kms, cognito = (
 
 if "PINNED" in ENV:
     boto3.client("secretsmanager", "us-east-1").get_secret_value(SecretId="prod/db")
-assert (ENV["COLOUR"], ENV["LIMIT"]) == ("green", "100")
+assert (ENV["COLOUR"], ENV["LIMIT"], len(ENV["PLAIN"])) == ("green", "100", 32)
 assert json.loads(secrets.get_secret_value(SecretId=ENV["SECRET"])["SecretString"])["password"] == ENV["PASSWORD"]
 print("the password is", ENV["PASSWORD"])
 

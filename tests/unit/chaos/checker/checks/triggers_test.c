@@ -38,9 +38,10 @@ static struct replicas *begin(enum scenario_verb verb)
 static struct evidence_change *add(struct replicas *model, uint64_t item, uint8_t region,
                                    uint64_t made_ns, uint64_t handlers)
 {
-    assert_true(evidence_add_change(
-        &model->evidence, (struct evidence_change){item, made_ns, made_ns + MS_NS, handlers,
-                                                   handlers, handlers, .region = region}));
+    assert_true(evidence_add_change(&model->evidence,
+                                    (struct evidence_change){item, made_ns, made_ns + MS_NS,
+                                                             .takers = handlers, handlers, handlers,
+                                                             .region = region}));
     return &model->evidence.functions->changes[model->evidence.functions->change_count - 1];
 }
 

@@ -16,7 +16,7 @@ def is_of_user(row):
 def owned_calls(test, run):
     """Asserts that each call has the trace and the id of one user's request, and that each success has such a call.
 
-    Returns the callers of each Region. A request that is open at the run's end may lack its line."""
+    Returns the callers of each Region. A request that is open at the run's end may lack its line or its id."""
     operations = {row["trace"]: row for row in json_lines(run / "operations.ndjson") if "trace" in row}
     last_ns = max(row["start_ns"] for row in operations.values())
     owners, callers = set(), defaultdict(set)
@@ -25,6 +25,8 @@ def owned_calls(test, run):
         if owner not in operations and row["start_ns"] > last_ns:
             continue
         test.assertIn(owner, operations, row)
+        if operations[owner]["outcome"] == "unfinished":
+            continue
         test.assertEqual(row.get("operation_ids"), [{"id": operations[owner]["id"]}], row)
         owners.add(owner)
         callers[row["region"]].add(row.get("caller"))

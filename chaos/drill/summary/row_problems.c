@@ -97,7 +97,7 @@ static void add_cause(struct finder *finder, const struct check_problem *problem
     if (added == NULL)
         return;
     added->is_cause = true;
-    added->has_output = finder->check == CHECK_USER;
+    added->has_output = finder->check == CHECK_USER || (added->is_need && problem->has_output);
     buf_printf(&finder->reason, "%s%s", finder->reason.len > 0 ? " " : "", text_of(cause));
 }
 

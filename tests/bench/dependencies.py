@@ -48,7 +48,7 @@ def time_calls(runs: int) -> Verdict:
             urllib.request.urlopen(f"{url}/{service}", b"").close()
             times[service].append(1e6 * (processor_seconds(up.pid) - before) / CALLS)
         up.terminate()
-    ours, of_dynamodb = map(statistics.median, times.values())
+    ours, of_dynamodb = statistics.median(times["sqs"]), statistics.median(times["dynamodb"])
     return Verdict("a call to the emulator, us", ours, -100, f"{ours / of_dynamodb:.2f} times a call to DynamoDB")
 
 

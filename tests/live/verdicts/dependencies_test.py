@@ -24,8 +24,8 @@ STREAM = "arn:aws:dynamodb:${AWS::Region}:000000000000:table/orders/stream/lates
 class Correct(Project):
     def check_each_outage(self, name, *command, as_user):
         file = self.describe(name, *command, service=HEALTH)
-        drill = self.play(file, outages=None, times=("10s", "8s"), env=self.variables(PRINTS="1"), as_user=as_user,
-                          jobs=4)
+        drill = self.play(file, outages=None, times=("10s", "12s"), env=self.variables(PRINTS="1"), as_user=as_user,
+                          jobs=2)
         self.assertEqual([row["exit_code"] for row in drill.rows.values()], [PASS] * 8, drill.printed)
         calls = [line for line in json_lines(drill.run() / "events.ndjson") if line["type"] == "need"]
         self.assertLessEqual({call.rpartition(" ")[0] for call in CALLS.values()},

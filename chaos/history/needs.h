@@ -8,7 +8,7 @@
 
 #include <stdint.h>
 
-/* Past the first limit, a new need names no resource. Past the others, nothing is added. */
+/* Past the first limit, a new need names no resource. Past the others, a run is an error. */
 enum { NEEDS_NAMED_MAX = 512, NEEDS_MAX = 1024, NEED_FAILURES_MAX = 1 << 18 };
 
 #define NEED_SERVERS(X)                                                                            \
